@@ -191,10 +191,6 @@ def play_defaults(name: str, settings: dict[str, str]) -> None:
     for hour in range(4):
         meters.send(hour, 10)
     grant_old_permissions(spec, "--for", "plan")
-    planned = processes.run([AGGRUN, "plan", "--strict", "-f", spec], code=None, log=meters.log, env=os.environ | LOGIN)
-    if "log.retention.ms" in settings:  # The history is older than that, so the check follows the advice of plan.
-        expect("sink-retention" in planned.output and "retention.ms" in planned.output, f"plan does not name the retention: {planned.output}")
-        meters.sink["config"] = harness.FOR_EVER
     meters.spec(updates=updates, max_replay=1000)  # This limit makes the first run take snapshots.
     call("plan", "--strict")
     grant_old_permissions(spec)

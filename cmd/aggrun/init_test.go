@@ -127,7 +127,7 @@ var initCases = []initCase{
 		values: []string{`{"timestamp":<s>,"v":<x>}`},
 		want:   []string{"window: 5m"},
 	},
-	{topic: "old", age: 400 * 24 * time.Hour, values: []string{`{"timestamp":<s>,"v":<x>}`}, want: []string{"config: {retention.ms: -1}"}},
+	{topic: "old", age: 400 * 24 * time.Hour, values: []string{`{"timestamp":<s>,"v":<x>}`}, want: []string{"time: start"}},
 	{topic: "ahead", age: -24 * time.Hour, values: []string{`{"ts":<s>,"v":<x>}`}, want: []string{"out of order: ts.", "fields: [v]"}},
 	{topic: "compacted", setting: "cleanup.policy=compact", values: []string{`{"v":1}`}, refusal: "is compacted"},
 	{topic: "binary", values: []string{"\x08\x1b[2J"}, refusal: `one begins with "\b\x1b[2J"`},

@@ -271,6 +271,7 @@ func TestReleasedDevFolder(t *testing.T) {
 	}
 	s := stageIn(t, dir)
 	begun := len(s.records("counts"))
+	s.configure("counts", "retention.ms", "-1") // The results are as old as the release.
 	s.must("run", "-f", s.spec("pipelines: {counts: {source: example-000, window: {size: 1s, grace: 0s}, operations: max, sink: counts}}"), "--until-end", "--close-open")
 	var counts []any
 	for _, r := range s.records("counts") {

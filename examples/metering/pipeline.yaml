@@ -27,5 +27,4 @@ pipelines:
       topic: "usage-{size}"
       time: start
       types: {tokens: long}
-      config: {retention.ms: 100d}
     export: usage

@@ -47,7 +47,7 @@ SCHEMA = block("sql", "CREATE TABLE tiers") + "\n" + block("sql", "CREATE VIEW")
 
 
 class Reader:
-    """Types the guide's commands and SQL, with names and addresses of its own. As in the trial, the sinks never expire."""
+    """Types the guide's commands and SQL, with names and addresses of its own. Its sinks never expire, because old events may follow its start."""
 
     def __init__(self, db: servers.PostgreSQL, label: str, spec: str, partitions: int = 4, retention: str = RETENTION) -> None:
         self.db = db
@@ -64,7 +64,10 @@ class Reader:
         self.folder.mkdir()
         self.install(harness.AGGRUN)
         self.append("metering.yaml", self.renamed(spec))
-        self.edit("retention.ms: 100d", "retention.ms: -1")
+        own_config = "      config: {retention.ms: 100d}\n"  # The spec of an earlier release has this line.
+        if own_config in spec:
+            self.edit(own_config, "")
+        self.edit("      time: start\n", "      time: start\n      config: {retention.ms: -1}\n")
 
         places = {"localhost:9092": BROKERS, "localhost:5432/billing": f"{db.address}/{self.name}", "9090": "0"}
         *self.exports, self.plan, self.run = snippet(GUIDE, "sh", "aggrun run", places).splitlines()

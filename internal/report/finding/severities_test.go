@@ -30,7 +30,7 @@ var variations = map[Code]variation{
 	FieldNotSeen:         {orNote, "It is always a warning for the event time, for a key such as a field in `group_by`, and if a new version of the schema has dropped a field that has no default in the spec."},
 	NumbersNotAggregated: {orNote, "It is only a note for values that merely could be read as numbers, such as booleans and times, and for the elements beyond a range such as `\"*[0:8]\"`."},
 	SinkMissing:          {orWarning, ""},
-	SinkInvalid:          {orWarning, "An unknown setting is only a warning unless it looks misspelled, because some services accept settings that they do not list."},
+	SinkInvalid:          {orWarning, "An unknown setting is only a warning unless it looks misspelled, because some services accept settings that they do not list. A worker also warns if the cluster has only allowed a sink that is less durable than its sources."},
 	SinkNameShared:       {orNote, "`plan` gives a note if all sizes are exported to one table."},
 	TooManySamples:       {orNote, "It is only a note if the topics have ended at different times, so that their windows may never be open together, if a history has ended before its quantiles reach the limit, or if only bursts or earlier, busier times exceed it and their series may be too short to count. Many late records can look like the latter."},
 	KeysMoved:            {orWarning, "It is a warning if a pipeline that keeps running reads records from before the partitions were added."},

@@ -117,7 +117,7 @@ func (c *Client) create(
 		return answers, err
 	}
 	for _, answer := range resp.Topics {
-		s := Settings{Value: map[string]string{}, Err: creationError(answer)}
+		s := Settings{Value: map[string]string{}, Err: creationError(answer), Replicas: int(answer.ReplicationFactor)}
 		for _, config := range answer.Configs {
 			if config.Value != nil {
 				s.Value[config.Name] = *config.Value

@@ -33,6 +33,9 @@ type Settings struct {
 	Value   map[string]string
 	Default map[string]string // those that the topic takes from its broker, and the broker's retention if it is known
 	Err     error             // says what was tried
+
+	// Replicas is the replication factor that ValidateCreation reports. It is less than 1 if it is not known.
+	Replicas int
 }
 
 // Settings returns the settings of each topic.

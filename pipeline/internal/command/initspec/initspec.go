@@ -34,7 +34,6 @@ const (
 	noWithin                        // some records lack the envelope
 	onlyRecent                      // leave out fields that the very last records lack
 	plainNames                      // leave out fields whose names are no identifiers
-	keepResults                     // the sink would not keep old windows
 	otherSink                       // the usual sink, or the pipeline's name, is in use
 	kafkaTime                       // the time field does not work
 	noCounters                      // what seemed to grow does not
@@ -71,7 +70,6 @@ var remedies = []remedy{
 		finding.TakeoverRefused, finding.WindowChanged, finding.GroupsChanged, finding.FieldRemoved, finding.ValuesChanged, finding.FormatChanged,
 		finding.TopicsAdded, finding.TopicsDropped, finding.SinkChanged, finding.LimitTightened, finding.SettingIgnored, finding.OffsetsUnusable,
 	}},
-	{keepResults, []finding.Code{finding.SinkRetention}},
 	{kafkaTime, []finding.Code{finding.WrongTimeUnit, finding.OnlyBadRecords}},
 }
 

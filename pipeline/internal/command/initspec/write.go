@@ -271,10 +271,6 @@ func (p *proposal) writeSink(s *specwriter.Spec) {
 			s.Comment("For results in Avro, remove this line and set --sink-registry.")
 			s.Set("format", "json")
 		}
-		if p.has(keepResults) {
-			s.Comment("The first records are old, so the default retention would delete their results immediately.")
-			s.Set("config", "{retention.ms: -1}")
-		}
 		s.Comment("Each result is dated by the start of its window, and has window_start and window_end as timestamps.")
 		s.Set("time", string(spec.SinkTimeStart))
 		s.Set("timestamps", "true")

@@ -28,6 +28,13 @@ func (c *change) describe(harmless []openwindows.Cost) {
 	}
 	if len(c.next.creates) > 0 && c.entry.Action != planapi.Keep {
 		c.detail("creates", "%s", list(c.next.creates))
+		var sinks []string
+		for _, settings := range sortedKeys(c.next.newSinks) {
+			sinks = append(sinks, words.List(c.next.newSinks[settings], 3)+" ("+settings+")")
+		}
+		if len(sinks) > 0 {
+			c.detail("new sinks", "%s", list(sinks))
+		}
 	}
 	c.describeSample()
 }

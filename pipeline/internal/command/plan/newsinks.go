@@ -45,7 +45,7 @@ func (w *online) addLaterCreations(v *version, startup preflight.Report) (hasSin
 }
 
 // checkNewSinks checks versions that have sinks to create.
-func (w *online) checkNewSinks(ctx context.Context, versions []*version) {
+func (w *online) checkNewSinks(ctx context.Context, versions []*version, reports map[*version]preflight.Report) {
 	brokers := sync.OnceValues(func() (int, error) { return w.Cluster().CountBrokers(ctx) })
 	var known []string
 	for _, v := range versions {
@@ -64,15 +64,15 @@ func (w *online) checkNewSinks(ctx context.Context, versions []*version) {
 			v.findings = append(v.findings, v.unknownSettings(known)...)
 		}
 		if !slices.ContainsFunc(v.findings, isError) {
-			v.findings = append(v.findings, w.refusedSinks(ctx, v)...)
+			v.findings = append(v.findings, w.refusedSinks(ctx, v, reports[v])...)
 		}
 	}
 }
 
 // refusedSinks returns an error if the brokers refuse new sinks with all the settings that a worker would try.
-func (w *online) refusedSinks(ctx context.Context, v *version) []finding.Finding {
+func (w *online) refusedSinks(ctx context.Context, v *version, startup preflight.Report) []finding.Finding {
 	missing := slices.DeleteFunc(slices.Concat(v.allSinksOf(v.topics), v.updatesOf(v.topics)), w.listed.Has)
-	name, err := preflight.ValidateNewSinks(ctx, w.Cluster(), v.Plan, missing, cluster.RefusesSetting)
+	name, err := preflight.ValidateNewSinks(ctx, w.Cluster(), v.Plan, &startup, missing, cluster.RefusesSetting)
 	if err == nil {
 		return nil
 	}

@@ -82,7 +82,7 @@ func (w *online) inspect(ctx context.Context, versions []*version) error {
 			creators = append(creators, v)
 		}
 	}
-	w.checkNewSinks(ctx, creators)
+	w.checkNewSinks(ctx, creators, reports)
 	if len(next) > 0 { // What concerns the whole cluster is said only once.
 		next[0].findings = append(next[0].findings, w.checkTransactions(ctx)...)
 	}
@@ -125,8 +125,11 @@ func (w *online) check(ctx context.Context, versions []*version) (map[*version]p
 			v.topics = append(v.topics, w.topicOf(v, a))
 		}
 		v.addAwaited()
+		v.newSinks = map[string][]string{}
 		for _, sink := range reports[i].Create {
 			v.creates = append(v.creates, "topic "+sink)
+			settings := preflight.DescribeNewSink(v.SizeOf(sink).Spec, preflight.DurabilityOf(&reports[i], sink))
+			v.newSinks[settings] = append(v.newSinks[settings], sink)
 		}
 		if reports[i].CreateState && reports[i].Refusal == nil {
 			v.creates = append(v.creates, "topic "+reports[i].State)

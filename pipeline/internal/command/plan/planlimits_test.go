@@ -28,7 +28,7 @@ func TestLimitsAfterAnEdit(t *testing.T) {
 	w := world.New(t, 1, nil)
 	w.Create("tel-0", nil)
 	w.Create("tel-wide", nil)
-	w.Create("small", map[string]string{"max.message.bytes": "1000"})
+	w.Create("small", map[string]string{"max.message.bytes": "1000", "retention.ms": "-1"})
 	w.Load("tel-0", 0, 200, world.AtHertz(1), `"x":1,"wave":[1,2,3,4,5,6,7,8,9,10]`)
 	w.Load("tel-wide", 0, 2, world.AtHertz(2), `"wave":[`+strings.Repeat("1.2345678901234567,", 14_000)+"1]")
 	for i, c := range []struct {

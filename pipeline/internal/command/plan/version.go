@@ -34,6 +34,7 @@ type version struct {
 
 	// These are known only online.
 	creates   []string              // topics and subjects, in words
+	newSinks  map[string][]string   // the sinks and updates topics among them, by their retention and replication in words
 	existing  map[string]sinkState  // its sinks that exist
 	deployed  *deployed             // nil: its group has no commits
 	positions []checkpoint.Position // where it would continue

@@ -168,22 +168,22 @@ func TestInspectNamesWhatDoesNotAnswer(t *testing.T) {
 	}
 }
 
-// A source with its own retention.ms does not reveal the default that a new sink would get from the broker.
+// A source with its own retention.ms does not reveal the default that a new sink would get from the broker. That does
+// not matter, because only a retention in the spec can be too short for a new sink.
 func TestSinkRetentionWithUnknownDefault(t *testing.T) {
 	w := world.New(t, 1, nil)
 	w.Create("events", map[string]string{"retention.ms": "-1"})
 	w.PutTexts("events", 0, time.Now(), fmt.Sprintf(`{"at":%q,"x":1}`, time.Now().Add(-20*world.Day).Format(time.RFC3339)))
-	f := func(settings string, warns, assumes bool) {
+	f := func(settings string, warns bool) {
 		t.Helper()
 		report := program.Inspect(w, "pipelines: {p: {source: {topics: events, format: json, time: at}, operations: sum, "+settings+"}}")
-		if strings.Contains(summary(report), "warning[sink-retention]") != warns ||
-			strings.Contains(fmt.Sprint(report.Findings), "Kafka's default") != assumes {
+		if strings.Contains(summary(report), "warning[sink-retention]") != warns {
 			t.Errorf("%s: %v", settings, report.Findings)
 		}
 	}
-	f("window: 1m", true, true)
-	f("window: 1d", true, true)
-	f("window: 1d, start: -3d", false, false)
-	f("window: 1d, sink: {config: {retention.ms: 10d}}", true, false)
-	f("window: 1d, sink: {config: {retention.ms: 30d}}", false, false)
+	f("window: 1m", false)
+	f("window: 1d", false)
+	f("window: 1d, start: -3d", false)
+	f("window: 1d, sink: {config: {retention.ms: 10d}}", true)
+	f("window: 1d, sink: {config: {retention.ms: 30d}}", false)
 }

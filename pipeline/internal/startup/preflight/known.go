@@ -29,6 +29,9 @@ type Known struct {
 	Log      *slog.Logger // only for long waits and debug lines; all else is in the report
 
 	CompleteFrom *int64 // as in checkpoint.Origin
+	// BackfillFrom is the event time at which a backfill begins, which is zero for the beginning of the logs. It is nil
+	// for a command that recomputes windows without writing them.
+	BackfillFrom *time.Time
 
 	// Selects limits a command to some source topics, of which it has either all or none for each sink. The checks ask
 	// nothing about the others. It may be nil.

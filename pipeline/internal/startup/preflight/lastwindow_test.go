@@ -159,6 +159,7 @@ func removeShardHeaders(w *world.World) {
 	w.T.Helper()
 	results := w.InOrder("out")
 	w.MakeAnew("out")
+	w.KeepForEver("out")
 	for _, r := range results {
 		headers := slices.DeleteFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == "aggrun-shard" })
 		old := &kgo.Record{Topic: "out", Key: r.Key, Value: r.Value, Timestamp: r.Timestamp, Headers: headers}

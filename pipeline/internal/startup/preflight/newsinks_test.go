@@ -29,7 +29,7 @@ func (c creationAnswers) ValidateCreation(_ context.Context, name string, _ kmsg
 func TestTimeoutOfOneSinkDoesNotHideARefusedRollup(t *testing.T) {
 	plan := testkit.Parsed(t, "pipelines: {p: {source: sales, window: 1d, rollups: 2d, operations: sum, sink: out}}")
 	brokers := creationAnswers{errs: map[string]error{"out": kerr.RequestTimedOut, "out-2d": kerr.PolicyViolation}}
-	name, err := ValidateNewSinks(t.Context(), brokers, plan, []string{"out", "out-2d"}, cluster.RefusesSetting)
+	name, err := ValidateNewSinks(t.Context(), brokers, plan, &Report{}, []string{"out", "out-2d"}, cluster.RefusesSetting)
 	if name != "out-2d" || !errors.Is(err, kerr.PolicyViolation) {
 		t.Errorf("got %q and %v, want the refusal of out-2d", name, err)
 	}
@@ -58,15 +58,16 @@ func TestOrderOfSinkConfigs(t *testing.T) {
 		{cluster.RetentionMS: longer},
 		{},
 	}
-	got, err := SinkConfigsToTry(t.Context(), brokers, daily, []string{"down1", "down2", "out"})
-	if err != nil || !slices.EqualFunc(got, want, maps.Equal) {
+	hasConfig := func(t SinkTemplate, config map[string]string) bool { return maps.Equal(t.Config, config) }
+	got, err := SinkTemplatesToTry(t.Context(), brokers, daily, Durability{}, []string{"down1", "down2", "out"})
+	if err != nil || !slices.EqualFunc(got, want, hasConfig) {
 		t.Errorf("got %v and %v, want %v", got, err, want)
 	}
-	got, err = SinkConfigsToTry(t.Context(), brokerDefaults{}, spec.Pipeline{Window: spec.Window{Size: time.Second}}, []string{"out"})
+	got, err = SinkTemplatesToTry(t.Context(), brokerDefaults{}, spec.Pipeline{Window: spec.Window{Size: time.Second}}, Durability{}, []string{"out"})
 	if err != nil || len(got) != 1 {
 		t.Errorf("got %v and %v, want each config once", got, err)
 	}
-	_, err = SinkConfigsToTry(t.Context(), brokers, daily, []string{"down1", "down2", "down3", "out"})
+	_, err = SinkTemplatesToTry(t.Context(), brokers, daily, Durability{}, []string{"down1", "down2", "down3", "out"})
 	if !errors.Is(err, kerr.RequestTimedOut) || !strings.HasPrefix(err.Error(), "cannot create topic down3: ") {
 		t.Errorf("got %v, want the failure of the third name", err)
 	}

@@ -146,6 +146,7 @@ func TestSinkOfKafkaAggregator(t *testing.T) {
 			w := world.New(t, 4, map[string]int32{"src-a": 2})
 			w.FeedAll(900, world.Sources[:2]...)
 			writeAsKafkaAggregator(w, 20)
+			w.KeepForEver("src-a-aggregated")
 			refusalOf(w, func(p *spec.Pipeline) { p.Sink.Format = spec.FormatJSON }, "has results of kafka-aggregator") // without its schema
 			refusal := refusalOf(w, nil, "has results of kafka-aggregator", option)
 			if strings.Contains(refusal, "id:") {

@@ -82,6 +82,8 @@ type check struct {
 	samples [][]planner.Schema // the last records of topics of plain JSON, by source
 	logged  int                // lines of the log when the start turned out to be refused; -1: it has not
 	starts  int                // lines of the log when the usable topics were known
+
+	first map[stream.Partition][]int64 // the result of firstTimes for the usable topics; nil unless this is a first start
 }
 
 // Check returns what a start of the plan would do, or for a running pipeline what follows from new
@@ -127,9 +129,12 @@ func (c *check) run(ctx context.Context) error {
 	c.warnOfDefaults(ctx, all.Usable())
 	warnOfForeignIDs(ctx, c, all.Usable())
 	if c.Running != nil {
-		return nil
+		return c.findDurability(ctx, all.Usable())
 	}
 	if err := c.checkStart(ctx, all.Usable()); err != nil {
+		return err
+	}
+	if err := c.findDurability(ctx, all.Usable()); err != nil {
 		return err
 	}
 	c.warnOfStages(ctx, all.Usable())

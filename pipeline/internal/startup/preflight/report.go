@@ -40,7 +40,7 @@ type Report struct {
 	Harmless  []openwindows.Cost // what else than Findings is to be said of their open windows
 
 	// The effects, in this order. There are none if the pipeline is refused.
-	Create      []string    // sinks, with the settings in the spec
+	Create      []string    // sinks, with the settings in the spec and their Durability
 	CreateState bool        // the state topic
 	Register    []NewSchema // those that are not the latest of their subjects yet
 
@@ -73,6 +73,7 @@ type Topic struct {
 
 	CheckRecent RecentCheck // what the worker is to check of the last records, since Tail is nil; may be nil
 
+	replicas   int           // its replication factor
 	latest     *codec.Schema // of its subject; nil while it has none
 	registered *codec.Schema // the same, also if only records say which of its types the topic has
 	foreign    *foreignID    // in its last records
@@ -91,8 +92,9 @@ type Sink struct {
 	Settings   cluster.Settings // with its size limit; empty unless it exists
 	Registered *codec.Schema    // the latest of its subject; nil if there is none, or Schema is not known
 	Schema     *codec.Schema    // of the results; nil for plain JSON, and while no field is known
-	Oldest     int64            // at a first start, the first event time in its sources that is not unset, ns; else None
-	earliest   int64            // like Oldest, but it may be unset (stream.IsUnset), which Oldest is only if all times are
+	Oldest     int64            // at a first start, the first event time that is read and is not unset, ns; else None
+	earliest   int64            // like Oldest, but whatever the start is, and it may be unset (stream.IsUnset)
+	durability Durability       // what it is created with; it has no meaning if the sink exists
 
 	// These are set only for a pipeline with an export, and are nil if nothing is known. Described has what schemas say
 	// about the results, and Sampled also what the last records show.

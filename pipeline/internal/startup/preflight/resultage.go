@@ -132,10 +132,7 @@ func (c *check) ageOfHistory(sink *Sink) time.Duration {
 	if sink.Oldest == stream.None {
 		return 0
 	}
-	oldest, readsHistory := c.oldestRead(sink)
-	if !readsHistory {
-		return 0
-	}
+	oldest := time.Unix(0, sink.Oldest)
 	if written := time.Unix(0, c.report.Origin.Written[sink.Name]); written.After(oldest) {
 		oldest = written
 	}

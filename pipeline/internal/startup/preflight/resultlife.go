@@ -22,6 +22,9 @@ const (
 
 	// kafkaRetention is the retention.ms of a broker that does not tell its default.
 	kafkaRetention = "604800000"
+
+	// negligibleAge is the age up to which a result counts as fresh. Brokers apply retention only every few minutes.
+	negligibleAge = 2 * time.Minute
 )
 
 // lengthOf is how long a window is at most. Of spans, only the wait for their end is known.
@@ -41,8 +44,8 @@ func ageOfResults(w spec.Window) time.Duration { return sum(lengthOf(w)/2+w.Sess
 // sum adds two durations of a spec without overflowing.
 func sum(a, b time.Duration) time.Duration { return time.Duration(stream.Plus(int64(a), int64(b))) }
 
-// WritesOldResults reports whether the age of results matters. Brokers apply retention only every few minutes.
-func WritesOldResults(w spec.Window) bool { return ageOfResults(w) > 2*time.Minute }
+// WritesOldResults reports whether the age of results matters.
+func WritesOldResults(w spec.Window) bool { return ageOfResults(w) > negligibleAge }
 
 // retentionFor returns the retention.ms, in whole hours, that keeps a result for a time after it is written, and
 // for at least two windows.
@@ -52,16 +55,21 @@ func retentionFor(w spec.Window, after time.Duration) string {
 	return strconv.FormatInt((ms+hour-1)/hour*hour, 10)
 }
 
-// NewSinkConfig returns the settings with which the sinks of one window size are created. usual is the broker's
-// default of retention.ms, or "".
-func NewSinkConfig(p spec.Pipeline, usual string) map[string]string {
-	config := map[string]string{cluster.RetentionMS: cmp.Or(usual, kafkaRetention)}
-	maps.Copy(config, p.Sink.Config)
-	kept, limited := cluster.Settings{Value: config}.Expiry()
-	if _, own := p.Sink.Config[cluster.RetentionMS]; own || !limited || !WritesOldResults(p.Window) {
+// NewSinkConfig returns the settings with which a sink of one window size is created. usual is the default of
+// retention.ms that the brokers have reported for it, or "".
+func NewSinkConfig(p spec.Pipeline, usual string, d Durability) map[string]string {
+	config := map[string]string{cluster.RetentionMS: cmp.Or(usual, d.usual, kafkaRetention)}
+	kept, limited := cluster.Settings{Value: config}.Retention()
+	_, isInSpec := p.Sink.Config[cluster.RetentionMS]
+	needsMore := d.unlimited || d.retention > kept || d.history > 0 || WritesOldResults(p.Window)
+	if isInSpec || !limited || !needsMore {
 		return p.Sink.Config
 	}
-	config[cluster.RetentionMS] = retentionFor(p.Window, kept)
+	maps.Copy(config, p.Sink.Config)
+	config[cluster.RetentionMS] = "-1"
+	if !d.unlimited {
+		config[cluster.RetentionMS] = retentionFor(p.Window, sum(max(kept, d.retention), d.history))
+	}
 	return config
 }
 
@@ -93,20 +101,17 @@ func (c *check) warnOfShortLived(all Topics) {
 		if sink.Exists {
 			path = "sink.topic"
 		}
-		if f, found := ShortLived(c.Commands, c.plan.Spec.Window, sink.Name, c.settingsOf(sink, shared[0]), sink.Exists); found {
+		if f, found := ShortLived(c.Commands, c.plan.Spec.Window, sink.Name, c.settingsOf(sink), sink.Exists); found {
 			c.warn(path, f)
 		}
 	}
 }
 
-// settingsOf returns the settings that a sink has, or would be created with. The broker's default is known only
-// from the source's settings. Otherwise it is assumed to be Kafka's.
-func (c *check) settingsOf(sink *Sink, source *Topic) cluster.Settings {
+// settingsOf returns the settings of a sink. For a new one, these are only those in the spec, because the retention
+// that aggrun chooses needs no check.
+func (c *check) settingsOf(sink *Sink) cluster.Settings {
 	if sink.Exists {
 		return sink.Settings
 	}
-	usual := cmp.Or(source.Settings.Default[cluster.RetentionMS], kafkaRetention)
-	values := map[string]string{cluster.RetentionMS: usual}
-	maps.Copy(values, NewSinkConfig(c.plan.Spec, usual))
-	return cluster.Settings{Value: values}
+	return cluster.Settings{Value: c.plan.Spec.Sink.Config}
 }

@@ -20,7 +20,7 @@ func TestShortLived(t *testing.T) {
 		if _, got := ShortLived(advice.Commands{}, w, "out", cluster.Settings{Value: values}, true); got != want {
 			t.Errorf("windows of %v in a sink with %v: warned is %v", size, values, got)
 		}
-		values = NewSinkConfig(spec.Pipeline{Window: w}, values[cluster.RetentionMS])
+		values = NewSinkConfig(spec.Pipeline{Window: w}, values[cluster.RetentionMS], Durability{})
 		if line, got := ShortLived(advice.Commands{}, w, "out", cluster.Settings{Value: values}, true); got && retention >= day {
 			t.Errorf("windows of %v in a sink that aggrun has created: %v", size, line)
 		}
@@ -55,7 +55,7 @@ func TestRetentionOfANewSink(t *testing.T) {
 		"the brokers have no limit":   {window: spec.Window{Size: day}, usual: "-1"},
 		"the spec has its own choice": {window: spec.Window{Size: day}, config: map[string]string{cluster.RetentionMS: "5"}, want: "5"},
 	} {
-		config := NewSinkConfig(spec.Pipeline{Window: c.window, Sink: spec.Sink{Config: c.config}}, c.usual)
+		config := NewSinkConfig(spec.Pipeline{Window: c.window, Sink: spec.Sink{Config: c.config}}, c.usual, Durability{})
 		if got := config[cluster.RetentionMS]; got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

@@ -23,6 +23,7 @@ func (c *check) checkSinkRetention(all Topics, l cluster.Logs) error {
 	if err != nil {
 		return err
 	}
+	c.first = first
 	bySink := map[*Sink][]int64{}
 	for id, times := range first {
 		sink := c.report.Sinks[c.plan.Sink(id.Topic)]
@@ -30,65 +31,69 @@ func (c *check) checkSinkRetention(all Topics, l cluster.Logs) error {
 	}
 	for sink, times := range bySink {
 		sink.earliest = slices.Min(times)
-		sink.Oldest = sink.earliest
-		if set := slices.DeleteFunc(times, stream.IsUnset); len(set) > 0 {
-			sink.Oldest = slices.Min(set)
-		}
+		sink.Oldest = readFrom(c.report.Origin.Start, oldestSet(times))
 	}
 	for _, shared := range all.BySink() {
 		if sink := c.report.Sinks[shared[0].Sink]; sink.Oldest != stream.None {
 			if sink.Settings.Err != nil {
 				return sink.Settings.Err
 			}
-			findExpiring(c, sink, shared[0])
+			findExpiring(c, sink)
 		}
 	}
 	return nil
 }
 
-func findExpiring(c *check, sink *Sink, source *Topic) {
+func findExpiring(c *check, sink *Sink) {
 	var forEver advice.Advice
-	settings := c.settingsOf(sink, source)
+	settings := c.settingsOf(sink)
 	cure := "run `" + c.Commands.AlterTopic(sink.Name, cluster.RetentionMS+"=-1") + "`"
 	if !sink.Exists {
 		forEver = c.set(advice.Join("sink.config", cluster.RetentionMS), -1)
 		cure = "write " + forEver.String()
 	}
-	oldest, readsHistory := c.oldestRead(sink)
-	if !readsHistory {
-		return
-	}
+	oldest := time.Unix(0, sink.Oldest)
 	if kept, limited := settings.Expiry(); limited && time.Since(oldest) > kept+time.Minute {
 		since := cluster.Moment(oldest.UnixNano())
 		f := finding.New(finding.SinkRetention, "The retention of sink %s (%s) is shorter than the history to be read, "+
 			"which goes back to %s. The broker will remove the older results as soon as they are written. To keep them, %s.",
 			sink.Name, words.Duration(kept), since, cure)
-		_, isInSpec := c.plan.Spec.Sink.Config[cluster.RetentionMS]
-		if !sink.Exists && !isInSpec && source.Settings.Default[cluster.RetentionMS] == "" {
-			f.Message += " The sink does not exist yet, so this assumes that the brokers use Kafka's default retention of 7 days."
-		}
 		f = f.On(sink.Name).Keyed(kept, cure).Advising(forEver)
 		c.find("sink.config", f.With("sink", sink.Name, "retention", kept, "oldest_record", since))
 	}
 }
 
-// oldestRead returns the oldest event time that a first start reads for a sink whose Oldest is known.
-func (c *check) oldestRead(sink *Sink) (oldest time.Time, readsHistory bool) {
-	oldest = time.Unix(0, sink.Oldest)
-	switch start := c.report.Origin.Start; {
-	case start.Kind == spec.StartLatest:
-		return time.Time{}, false
-	case start.Kind == spec.StartTime && start.Time.After(oldest):
-		return start.Time, true
-	case start.Kind == spec.StartAgo && start.Ago < time.Since(oldest):
-		return time.Now().Add(-start.Ago), true
+// oldestSet returns the oldest of some event times. Unset times count only if there are no others.
+func oldestSet(times []int64) int64 {
+	if set := slices.DeleteFunc(slices.Clone(times), stream.IsUnset); len(set) > 0 {
+		return slices.Min(set)
 	}
-	return oldest, true
+	return slices.Min(times)
+}
+
+// readFrom returns the oldest event time that a start reads of logs that begin at first, or None if it reads no history.
+func readFrom(start spec.Start, first int64) int64 {
+	switch oldest := time.Unix(0, first); {
+	case start.Kind == spec.StartLatest:
+		return stream.None
+	case start.Kind == spec.StartTime && start.Time.After(oldest):
+		return int64(start.Time.Sub(time.Unix(0, 0))) // Unlike UnixNano, this is defined for a distant time.
+	case start.Kind == spec.StartAgo && start.Ago < time.Since(oldest):
+		return time.Now().Add(-start.Ago).UnixNano()
+	}
+	return first
 }
 
 // firstTimes returns the event times of the first records of each partition that has any.
 func firstTimes(c *check, ids []stream.Partition, l cluster.Logs) (map[stream.Partition][]int64, error) {
-	bounds, err := l.Bounds(slices.DeleteFunc(slices.Clone(ids), func(id stream.Partition) bool { return !c.timed(id.Topic) }))
+	stamps, err := l.First(ids)
+	if err != nil {
+		return nil, err
+	}
+	// The first timestamp is enough, unless a field holds the event time, or that timestamp is an outlier in the future.
+	now := time.Now().UnixNano()
+	needsNoSample := func(id stream.Partition) bool { return !c.timed(id.Topic) && stamps[id].Time <= now }
+	bounds, err := l.Bounds(slices.DeleteFunc(slices.Clone(ids), needsNoSample))
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +105,6 @@ func firstTimes(c *check, ids []stream.Partition, l cluster.Logs) (map[stream.Pa
 	if err != nil {
 		return nil, err
 	}
-	stamps, err := l.First(ids)
 	first := map[stream.Partition][]int64{}
 	for id, stamp := range stamps {
 		if times := sampled[id]; len(times) > 0 {
@@ -109,5 +113,5 @@ func firstTimes(c *check, ids []stream.Partition, l cluster.Logs) (map[stream.Pa
 			first[id] = []int64{stamp.Time}
 		}
 	}
-	return first, err
+	return first, nil
 }

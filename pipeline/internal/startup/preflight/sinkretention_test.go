@@ -29,10 +29,11 @@ func TestHistoryThatSinksWouldRemove(t *testing.T) {
 		keeping(world.Day).check("a start within the retention", existing+", start: -23h")
 		keeping(world.Day).check("a start at the end", existing+", start: latest")
 		s.with(failing("Settings out", errDown)).check("the retention is unknown", existing)
-		s.with(configured("t", "default "+cluster.RetentionMS, world.DaysMS(2))).check("a new sink has the default of the brokers", reading("t"), finding.SinkRetention)
+		s.with(configured("t", "default "+cluster.RetentionMS, world.DaysMS(2))).check("a new sink outlasts the default of the brokers", reading("t"))
+		s.check("unless the spec sets its retention", reading("t")+", sink: {config: {retention.ms: 2d}}", finding.SinkRetention)
 
 		s.topic("timed", `{"x":1,"at":0}`, `{"x":1,"at":1770000000}`, `{"x":1,"at":1780271940}`)
-		s.with(configured("timed", "default "+cluster.RetentionMS, "")).check("event times count unless they are unset", reading("timed", "time: at"), finding.SinkRetention)
+		s.check("event times count unless they are unset", reading("timed", "time: at")+", sink: out", finding.SinkRetention)
 
 		s.topic("empty")
 		keeping(world.Day).check("a day's result is half a day old", reading("empty")+", sink: out, window: 1d", finding.ResultsShortLived)

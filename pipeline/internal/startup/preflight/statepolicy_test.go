@@ -50,6 +50,7 @@ func TestStateTopicUnderARetentionCap(t *testing.T) {
 		t.Run(name, world.Virtually(func(t *testing.T) {
 			w := world.New(t, 1, nil)
 			w.Create("meters", map[string]string{cluster.RetentionMS: world.DaysMS(2)})
+			w.Create("out", map[string]string{cluster.RetentionMS: "-1"}) // Under the cap, it would not keep these old results.
 			w.Enforce(c.policy)
 			w.Read(0, 2)
 			text := fmt.Sprintf(world.StateSpec, c.settings)
@@ -111,6 +112,11 @@ func TestOtherTopicsUnderARetentionCap(t *testing.T) {
 		if planned := planFinds(w, fmt.Sprintf(text, ""), finding.SinkInvalid); planned != "" {
 			t.Errorf("plan says %q", planned)
 		}
+		// The run creates its topics under the cap, and then finds that they would not keep these old results.
+		if _, err := program.RunPlain(w, fmt.Sprintf(text, ""), true); !strings.Contains(fmt.Sprint(err), "the broker would delete") {
+			t.Errorf("got %v, want a refusal", err)
+		}
+		w.KeepForEver("out", "out-updates")
 		program.MustRun(w, fmt.Sprintf(text, ""))
 		for _, topic := range []string{"out", "out-updates", "dead"} {
 			if len(w.Texts(topic)) == 0 {

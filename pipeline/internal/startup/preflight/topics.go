@@ -60,6 +60,10 @@ func (c *check) newTopic(d kadm.TopicDetail) *Topic {
 	a.Source, _ = c.plan.SourceOf(d.Topic)
 	for _, p := range d.Partitions.Sorted() {
 		a.Partitions = append(a.Partitions, stream.Partition{Topic: d.Topic, ID: p.Partition})
+		// A partition that is being reassigned lists its old and its new replicas, so the shortest list counts.
+		if a.replicas == 0 || len(p.Replicas) < a.replicas {
+			a.replicas = len(p.Replicas)
+		}
 	}
 	if d.Err != nil {
 		a.Err = cluster.Denied(d.Err, "describe topic "+d.Topic)

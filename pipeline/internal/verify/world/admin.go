@@ -69,6 +69,15 @@ func (w *World) Create(topic string, configs map[string]string) {
 	}
 }
 
+// KeepForEver lifts the retention of existing topics, as an operator does before old results are written to them.
+func (w *World) KeepForEver(topics ...string) {
+	w.T.Helper()
+	change := []kadm.AlterConfig{{Name: cluster.RetentionMS, Value: new("-1")}}
+	if _, err := kadm.NewClient(w.Client).AlterTopicConfigs(w.T.Context(), change, topics...); err != nil {
+		w.T.Fatal(err)
+	}
+}
+
 // RetentionPolicy imitates a service that caps the retention of new topics.
 type RetentionPolicy struct {
 	Days         int64 // the cap

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kadm"
 )
 
 // This file has a world whose windows are declared in a topic.
@@ -67,8 +65,5 @@ func (w SpanWorld) Want(sums ...string) {
 // KeepForEver turns the retention of the readings off, so that expiry cannot explain why some are gone.
 func (w SpanWorld) KeepForEver() {
 	w.T.Helper()
-	change := []kadm.AlterConfig{{Name: "retention.ms", Value: new("-1")}}
-	if _, err := kadm.NewClient(w.Client).AlterTopicConfigs(w.T.Context(), change, "bench"); err != nil {
-		w.T.Fatal(err)
-	}
+	w.World.KeepForEver("bench")
 }

@@ -213,6 +213,7 @@ func TestBackfilledHistoryIsNoSignOfARecreatedTopic(t *testing.T) {
 		w := world.New(t, 1, map[string]int32{"t1": 1})
 		w.PutEvery("t1", world.April.Add(40*world.Day), time.Hour, 100)
 		program.MustRun(w, daysAndMonths)
+		w.KeepForEver("out-1d", "out-1mo")
 		w.PutEvery("t1", world.April, world.Day, 30)
 		program.MustBackfill(w, daysAndMonths, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing, To: world.April.Add(10 * world.Day)})
 		w.WantNoLog(program.MustBackfill(w, daysAndMonths, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing}), "recreated")

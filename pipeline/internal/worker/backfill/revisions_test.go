@@ -215,6 +215,7 @@ func TestRevisionNeverLowersACount(t *testing.T) {
 	} {
 		t.Run(name, world.Virtually(func(t *testing.T) {
 			w := world.New(t, 1, map[string]int32{"t1": 1})
+			createLastingHours(w)
 			start := time.Now().Add(-5 * time.Hour)
 			w.PutEvery("t1", start, time.Minute, 10)
 			w.PutEvery("t1", start.Add(-40*24*time.Hour), time.Second, 100)
@@ -238,6 +239,7 @@ func TestRevisionNeverLowersACount(t *testing.T) {
 func TestRevisionMissesNoGroup(t *testing.T) {
 	world.InVirtualTime(t, func(t *testing.T) {
 		w := world.New(t, 1, map[string]int32{"t1": 1})
+		createLastingHours(w)
 		start := time.Now().Add(-5 * time.Hour)
 		w.PutTexts("t1", 0, start, `{"id":"b","x":1}`)
 		w.PutEvery("t1", start.Add(-40*24*time.Hour), time.Second, 100)
@@ -354,4 +356,11 @@ func TestTooOldRecordIsNamedWithItsWindow(t *testing.T) {
 		log := program.MustRun(w, strings.Replace(revisedHours, "revise: 5d", "revise: 1h", 1))
 		w.WantLog(log, "updates.revise", fmt.Sprintf("from %s to %s", "2026-05-31T19:00:00Z", "2026-05-31T20:00:00Z"))
 	})
+}
+
+// createLastingHours creates the outputs of revisedHours for results that are much older than the source's first record.
+func createLastingHours(w *world.World) {
+	for _, topic := range []string{"hours", "hours-updates"} {
+		w.Create(topic, map[string]string{"retention.ms": "-1"})
+	}
 }

@@ -68,6 +68,9 @@ func (m *Membership) CommitGradually(c *engine.Commit, compute func(n int)) (com
 	if len(c.Updates) > 0 {
 		resultsAndUpdates = slices.Concat(c.Results, c.Updates)
 	}
+	if err := m.refuseExpiring(resultsAndUpdates); err != nil {
+		return false, err
+	}
 
 	// On older brokers, one topic that we may not write to breaks the whole producer. So no transaction begins while
 	// it would include a topic that was denied before, and still is.

@@ -1,11 +1,13 @@
 package member
 
 import (
+	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
@@ -16,7 +18,8 @@ import (
 // This file logs two things that surprise users who aggregate old records, which are called history here.
 //
 // First, the timestamp of an old result is the middle of its window, and its sink topic's retention counts from then.
-// So a sink that keeps records for a week removes the results of last month as soon as they are written.
+// So a sink that keeps records for a week removes the results of last month as soon as they are written. A live
+// pipeline only warns of that, while a backfill or a run with --until-end stops before it writes them.
 //
 // Second, when an import of old records stops, its last window stays open for a while, because the import may only
 // have paused.
@@ -41,6 +44,39 @@ func (h *history) learn(topic string, s cluster.Settings) {
 	} else {
 		h.retention.Delete(topic)
 	}
+}
+
+// refuseExpiring returns an error if a backfill or a run with --until-end is about to write a result that its topic would
+// remove at once. A retention.ms in the spec shows that the user has chosen how long results last.
+func (p *Pipeline) refuseExpiring(results []stream.Result) error {
+	_, isInSpec := p.Plan.Spec.Sink.Config[cluster.RetentionMS]
+	if !p.Origin.UntilEnd || isInSpec {
+		return nil
+	}
+	oldest := map[string]int64{} // by topic
+	for i := range results {
+		r := &results[i]
+		middle := r.Start + (r.End-r.Start)/2
+		known, isKnown := oldest[r.Sink]
+		// A long window of an unset time can begin before 1970, and a short one can end before it.
+		isUnset := stream.IsUnset(r.Start) || stream.IsUnset(r.End)
+		if !isUnset && (!isKnown || middle < known) {
+			oldest[r.Sink] = middle
+		}
+	}
+	var errs []error
+	for _, topic := range slices.Sorted(maps.Keys(oldest)) {
+		stored, limited := p.history.retention.Load(topic)
+		// The minute spares a start that begins with the first window that the sink still keeps (results-expired).
+		if !limited || time.Since(time.Unix(0, oldest[topic]))-time.Minute <= stored.(time.Duration) {
+			continue
+		}
+		errs = append(errs, stream.Stopf("topic %s keeps records for only %s (retention.ms), so the broker would delete "+
+			"results such as those of %s as soon as they are written. To keep them, run `%s` and try again. To accept "+
+			"the loss, set retention.ms in sink.config", topic, words.Duration(stored.(time.Duration)),
+			cluster.Moment(oldest[topic]), p.Commands.AlterTopic(topic, cluster.RetentionMS+"=-1")))
+	}
+	return errors.Join(errs...)
 }
 
 // warnOfOldResults warns of results that their sinks will remove at once.
@@ -74,15 +110,13 @@ func (p *Pipeline) WarnOfRetention(sink string, eventTime int64) {
 	if warnedBefore {
 		return
 	}
-	keepForEver := p.Plan.Spec.Advise(advice.Set(advice.Join("sink.config", cluster.RetentionMS), -1))
 	oldest := time.Unix(0, eventTime).UTC()
 	command := p.Commands.AlterTopic(sink, cluster.RetentionMS+"=-1")
 	p.Problems.Mention(finding.Problem(finding.SinkRetention,
 		"Sink topic %s keeps records for only %s (retention.ms), but will get results with timestamps as old as "+
 			"%s, so the broker will remove results as they are written.", sink, words.Duration(retention), oldest.Format(time.RFC3339)).
 		On(sink).
-		Do("Lift the limit now, by running the kafka-configs command for each affected sink. For sinks that do not exist "+
-			"yet, write %s.", keepForEver).
+		Do("Lift the limit now, by running the kafka-configs command for each affected sink.").
 		Run(command).
 		With("sink", sink, "retention", retention, "oldest_record", oldest, "command", command))
 }

@@ -26,7 +26,7 @@ func (p *preparer) apply(ctx context.Context, report *preflight.Report) {
 			p.work.Learn(name, sink.Settings)
 		}
 	}
-	errs := p.creator.createSinks(ctx, report.Create)
+	errs := p.creator.createSinks(ctx, report)
 	for _, a := range report.Topics.Usable() {
 		for _, sink := range p.plan.Outputs(a.Name) {
 			a.Err = cmp.Or(a.Err, errs[sink])

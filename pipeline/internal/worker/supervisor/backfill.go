@@ -36,6 +36,7 @@ func Backfill(ctx context.Context, cfg Config, plans []*planner.Plan, request ba
 	}
 	cfg = cfg.withDefaults(plans)
 	cfg.Instance, cfg.named, cfg.UntilEnd, cfg.backfill, cfg.Monitor = BackfillInstance, false, true, true, nil
+	cfg.backfillFrom = &request.From
 	if cfg.common, err = newShared(cfg); err != nil {
 		return nil, err
 	}

@@ -66,6 +66,8 @@ type Config struct {
 	pipelines []string // the ids of all plans that run
 	common    *shared  // the clients that all plans share
 
+	backfillFrom *time.Time // as in preflight.Known
+
 	reloaded *atomic.Pointer[[]*planner.Plan] // replaces Writers once there has been a reload
 	checked  *atomic.Pointer[inquiry.Answers] // what the check of a reload has found out, until a start takes it; may be nil
 
@@ -153,6 +155,7 @@ func (cfg Config) known(plan *planner.Plan) preflight.Known {
 		Commands:     cfg.Commands(plan),
 		Selects:      cfg.Selects,
 		CompleteFrom: cfg.completeFrom(),
+		BackfillFrom: cfg.backfillFrom,
 		Limits:       preflight.Limits{ListAge: cfg.Timing.Discover / 4, Registry: cfg.Timing.Transaction, Schema: cfg.Timing.Schema},
 	}
 }

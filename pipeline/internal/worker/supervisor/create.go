@@ -32,16 +32,29 @@ type creator struct {
 	work *member.Pipeline
 }
 
-func (c *creator) createSinks(ctx context.Context, names []string) map[string]error {
+// createSinks creates the sinks and updates topics that a report lists.
+func (c *creator) createSinks(ctx context.Context, report *preflight.Report) map[string]error {
+	type kind struct {
+		size       *planner.Plan
+		durability preflight.Durability
+	}
+	names := report.Create
+	var kinds []kind
+	alike := map[kind][]string{}
+	for _, name := range names {
+		k := kind{c.plan.SizeOf(name), preflight.DurabilityOf(report, name)}
+		if alike[k] == nil {
+			kinds = append(kinds, k)
+		}
+		alike[k] = append(alike[k], name)
+	}
 	created, errs := map[string]cluster.Settings{}, map[string]error{}
 	var warnings []finding.Finding
-	for _, size := range c.plan.Sizes() {
-		if own := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return c.plan.SizeOf(name) != size }); len(own) > 0 {
-			settings, failed, found := c.createSinksOf(ctx, size.Spec, own)
-			warnings = append(warnings, found...)
-			maps.Copy(created, settings)
-			maps.Copy(errs, failed)
-		}
+	for _, k := range kinds {
+		settings, failed, found := c.createSinksOf(ctx, k.size.Spec, k.durability, alike[k])
+		warnings = append(warnings, found...)
+		maps.Copy(created, settings)
+		maps.Copy(errs, failed)
 	}
 	ready := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return errs[name] != nil })
 	if len(ready) > 0 {
@@ -53,34 +66,45 @@ func (c *creator) createSinks(ctx context.Context, names []string) map[string]er
 	return errs
 }
 
-// createSinksOf creates the sink and updates topics of one window size, with topic configs that suit their results. If
-// the cluster rejects these configs, it falls back to the cluster's defaults and returns warnings about the consequences.
+// createSinksOf creates sink and updates topics of one window size, with settings that suit their sources and results. If
+// the cluster rejects these settings, it falls back to the cluster's defaults and returns warnings about the consequences.
 func (c *creator) createSinksOf(
-	ctx context.Context, p spec.Pipeline, names []string,
+	ctx context.Context, p spec.Pipeline, d preflight.Durability, names []string,
 ) (map[string]cluster.Settings, map[string]error, []finding.Finding) {
-	configs, err := preflight.SinkConfigsToTry(ctx, c.work.Cluster, p, names)
+	templates, err := preflight.SinkTemplatesToTry(ctx, c.work.Cluster, p, d, names)
 	if err != nil {
 		return nil, cluster.Unanswered(names, err), nil
 	}
 	settings := map[string]cluster.Settings{}
 	errs := map[string]error{}
 	missing := slices.Clone(names)
-	for _, config := range configs {
-		created, failed := c.createTopics(ctx, missing, cluster.NewTopic(p.Sink.Partitions, p.Sink.Replication, config))
+	var warnings []finding.Finding
+	for _, t := range templates {
+		created, failed := c.createTopics(ctx, missing, cluster.NewTopic(p.Sink.Partitions, t.Replication, t.Config))
 		maps.Copy(settings, created)
 		for _, name := range missing {
+			if t.LessDurable && failed[name] == nil {
+				warnings = append(warnings, lessDurable(name, preflight.DescribeNewSink(p, d), errs[name]))
+			}
 			errs[name] = failed[name]
 		}
-		missing = slices.DeleteFunc(missing, func(name string) bool { return !cluster.RefusesSetting(failed[name]) })
+		missing = slices.DeleteFunc(missing, func(name string) bool { return !preflight.RefusesTemplate(failed[name]) })
 		if len(missing) == 0 {
 			break
 		}
 	}
-	var warnings []finding.Finding
 	for _, name := range names {
-		warnings = append(warnings, c.checkNewSink(p, name, settings[name], configs[0])...)
+		warnings = append(warnings, c.checkNewSink(p, name, settings[name], templates[0].Config)...)
 	}
 	return settings, errs, warnings
+}
+
+// lessDurable returns the warning of a topic that was created after the cluster had refused the wanted settings.
+func lessDurable(name, wanted string, refusal error) finding.Finding {
+	f := finding.New(finding.SinkInvalid, "Topic %s is less durable than its sources, because the cluster has refused to "+
+		"create it with %s. Raise its retention.ms and its replication factor as far as the cluster allows.", name, wanted)
+	f.Severity = finding.Warning
+	return f.Titled("A new sink is less durable than its sources").On(name).With("sink", name, "error", refusal)
 }
 
 // checkNewSink returns warnings if the settings that a new topic actually has will delete or reject results. wanted is

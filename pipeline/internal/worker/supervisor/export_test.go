@@ -52,7 +52,7 @@ func (s *Steps) Watched() *monitor.Watch               { return s.run.watch }
 func (s *Steps) Report() Report                        { return s.run.report() }
 
 func (s *Steps) CreateSinks(ctx context.Context, names []string) map[string]error {
-	return s.run.preparer.creator.createSinks(ctx, names)
+	return s.run.preparer.creator.createSinks(ctx, &preflight.Report{Create: names})
 }
 
 // AttemptsWith runs the attempts with another function in place of each membership.

@@ -41,7 +41,7 @@ func TestBrokersRefuseLongerTransactions(t *testing.T) {
 func playOverrun(t *testing.T, operation, allowed string) *world.Journal {
 	const groups, timeout = 60, 600 * time.Millisecond
 	w := world.NewGuarded(t, 1, map[string]int32{"wells": 1}, nil, kfake.BrokerConfigs(map[string]string{"transaction.max.timeout.ms": allowed}))
-	w.Create("out", map[string]string{"max.message.bytes": "1100"}) // each result takes a request
+	w.Create("out", map[string]string{"max.message.bytes": "1100", "retention.ms": "-1"}) // each result takes a request
 	texts := make([]string, groups)
 	for i := range texts {
 		texts[i] = fmt.Sprintf(`{"well":"%0300d","n":1}`, i)

@@ -109,7 +109,7 @@ func (f *fleet) refusals(ctx context.Context, c changes) (refusal, err error) {
 		err := withUpstream(f.refusal(ctx, plan, &reports[i]), plan, c.fresh)
 		if err == nil {
 			isLasting := func(err error) bool { return retry.Invalid.Has(err) || retry.Denied.Has(err) }
-			sink, failure := preflight.ValidateNewSinks(ctx, next.Cluster(), plan, reports[i].Create, isLasting)
+			sink, failure := preflight.ValidateNewSinks(ctx, next.Cluster(), plan, &reports[i], reports[i].Create, isLasting)
 			if failure != nil {
 				err = cluster.Denied(failure, "create topic "+sink)
 			}

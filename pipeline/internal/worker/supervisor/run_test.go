@@ -227,6 +227,7 @@ func TestBegunMeanwhile(t *testing.T) {
 	if errs := r.CreateSinks(t.Context(), w.Topics()); errs["src-a-aggregated"] != nil {
 		t.Fatal(errs)
 	}
+	w.KeepForEver(w.Topics()...)
 	asked, begun := make(chan struct{}), make(chan struct{})
 	var fetched, held atomic.Bool // other checks read the sinks before the commits are fetched
 	w.Fake.ControlKey(int16(kmsg.OffsetFetch), func(kmsg.Request) (kmsg.Response, error, bool) {

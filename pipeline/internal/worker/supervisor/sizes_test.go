@@ -17,7 +17,7 @@ import (
 // Results are written in batches that the sink takes, if it takes smaller ones than usual.
 func TestSinkWithSmallBatches(t *testing.T) {
 	w := world.New(t, 1, map[string]int32{"wells": 1})
-	if err := w.Fake.CreateTopic("out", 1, map[string]string{"max.message.bytes": "4000"}); err != nil {
+	if err := w.Fake.CreateTopic("out", 1, map[string]string{"max.message.bytes": "4000", "retention.ms": "-1"}); err != nil {
 		t.Fatal(err)
 	}
 	texts := make([]string, testsize.Rounds(300, 3000))
@@ -60,7 +60,8 @@ func TestServiceWithoutCompression(t *testing.T) {
 // Dead letters are written in batches that their topic takes. One that is too large by itself is cut.
 func TestDeadLettersInASmallTopic(t *testing.T) {
 	for _, create := range []bool{true, false} {
-		w := world.New(t, 1, map[string]int32{"wells": 1, "out": 1})
+		w := world.New(t, 1, map[string]int32{"wells": 1})
+		w.Create("out", map[string]string{"retention.ms": "-1"})
 		w.Create("p-dead-letter", map[string]string{"max.message.bytes": "4000"})
 		texts := []string{`{"n":1}`, fmt.Sprintf("%v", w.Rand.Perm(3000))}
 		for i := range 300 {
