@@ -30,6 +30,8 @@ var (
 	secureKafka    = &kafka{name: "secure-kafka", script: ".ci/harness/secure", port: 300}
 	// Its check watches the whole cluster for changes.
 	watchedKafka = &kafka{name: "watched-kafka", script: ".ci/harness/secure", port: 350, private: true, env: []string{"AGGRUN_KAFKA_MORE=.ci/harness/autocreate.properties"}}
+	// It has Kafka's own defaults, and applies retention every second.
+	defaultKafka = &kafka{name: "default-kafka", script: ".ci/harness/stack", port: 50, private: true, env: []string{"AGGRUN_BROKERS=3", "AGGRUN_REGISTRIES=no", "AGGRUN_KAFKA_MORE=.ci/harness/defaults.properties"}}
 )
 
 // given reports whether the user has a Kafka for the checks that only need one broker, by `. .kafka/env`, say.

@@ -216,6 +216,11 @@ var onKafka = []check{
 		full:     withRelease(brokersCleanupPolicy, `OLD=$OLD python .ci/faults/clusters.py ${CHECKS:-}`),
 		onlyFull: "it starts Kafka six times, and waits minutes for problems to appear; worker/supervisor tests each case in virtual time",
 	},
+	{
+		name: "durability", doc: "on brokers with Kafka's own defaults, new sinks are as durable as their sources, and still have old results after retention has run", pace: waiting, kafka: defaultKafka, needs: forPython, part: "alerts",
+		full:     `python .ci/faults/durability.py`,
+		onlyFull: "it needs three brokers of its own; startup/preflight tests the same rules on the embedded broker",
+	},
 	sameSizes(check{name: "export-privileges", doc: "on a real PostgreSQL, the statements that `aggrun plan` recommends are all that an export needs", pace: waiting},
 		onPostgres(390, `-run TestSurvey ./pipeline/internal/export/postgres`)),
 	sameSizes(check{name: "export-released", doc: "on a real PostgreSQL, the tables that releases have exported continue from their offsets", pace: computing},
