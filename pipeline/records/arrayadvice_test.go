@@ -28,10 +28,11 @@ func TestQuotedElementsBesideExcludedOnes(t *testing.T) {
 	const numbers = `{"w":[1,2,3]}`
 	f(false, numbers, `{"w":[1,"5",3]}`)
 	f(false, numbers, `{"w":[1,true,3,"5","6"]}`)
-	f(true, numbers, `{"w":[1,"5","60"]}`)
+	f(false, numbers, `{"w":[1,"5","60"]}`)
+	f(true, numbers, `{"w":["1","5","60"]}`)
 	f(true, numbers, `{"w":[1,true,true]}`)
 	f(true, numbers, `{"w":[1,"5",true]}`)
-	f(true, numbers, `{"w":[1,"5",3]}`, `{"w":[1,2,"60"]}`)
+	f(true, numbers, `{"w":[1,"5",3]}`, `{"w":[null,null,"60"]}`)
 	f(true, `{"w":[null,"5","60"]}`)
 }
 

@@ -62,14 +62,15 @@ func TestArraysAndBooleansWithoutSchemas(t *testing.T) {
 	const all = `format: json, fields: ["*", "*[:]"]`
 	for _, c := range []struct{ source, value, want string }{
 		{all, `{"w":[1,null,2.5],"n":3,"on":true}`, "n=3 w_each[1 NaN 2.5]"},
-		{all, `{"w":[1,"2",true,{},[3],NaN]}`, "w_each[1 NaN NaN NaN NaN NaN]"},
+		{all, `{"w":[1,"2",true,{},[3],NaN]}`, "w_each[1 2 NaN NaN NaN NaN]"},
 		{all, `{"w":[null],"tags":["a"],"flags":[true],"none":[],"o":{"w":[1]}}`, "w_each[NaN]"},
 		{all, `{"a.b":[1],"x[:]":2,"y[*]":3,"z[*]":[4]}`, "a.b_each[1] x[:]=2"},
 		{all + ", booleans: true", `{"flags":[true,false,2],"on":false}`, "flags_each[1 0 2] on=0"},
 		{all + `, exclude_fields: ["w[1]"]`, `{"w":[1,2,3]}`, "w_each[1 NaN 3]"},
 		{all + ", within: rows", `{"w":[9],"rows":[{"w":[1]},{"w":[2,3]}]}`, "w_each[1] w_each[2 3]"},
 		{`format: json, fields: ["**[:]", "acc*[*]"]`, `{"accel":[1,2],"o":{"w":[3]}}`, "accel_all[1 2] o.w_each[3]"},
-		{`format: json, fields: ["*[*]", "w[:]"]`, `{"w":[1,"2"]}`, "w_all[1 NaN] w_each[1 2]"},
+		{`format: json, fields: ["*[*]", "w[:]"]`, `{"w":[1,"2"]}`, "w_all[1 2] w_each[1 2]"},
+		{`format: json, fields: ["*[*]", "w[:]"]`, `{"w":[null,"2"]}`, "w_all[NaN NaN] w_each[NaN 2]"},
 		{`format: json, fields: "w[:]"`, `{"w":["1.5",true,null]}`, "w_each[1.5 1 NaN]"},
 		{`format: json, fields: "w[:]"`, `{"w":[1,"N/A"]}`, `field w[:]: "N/A" is not a number`},
 		{`format: json, fields: "w[:]", exclude_fields: "w[1]"`, `{"w":[1,"N/A"]}`, "w_each[1 NaN]"},

@@ -160,8 +160,11 @@ func TestOtherValuesAmongNumbers(t *testing.T) {
 		w := newChanging(t, "format: json")
 		w.read("t", "", `{"x":"n/a"}`, `{"x":7}`, `{"x":null}`, `{"x":"n/a"}`)
 		w.read("t", "", `{"x":null}`, `{"x":"NaN"}`, `{}`)
-		w.read("t", "to a string", `{"x":"7"}`, `{"x":7}`) // One of two producers has changed.
-		w.read("t", "", `{"x":7}`, `{"x":"n/a"}`)
+		w.read("t", "", `{"x":"7"}`, `{"x":7}`) // Both are aggregated.
+
+		grouped := newChanging(t, "format: json}, group_by: k, aggregates: {n: count(k)")
+		grouped.read("t", "to a string", `{"k":1,"x":"7"}`, `{"k":2,"x":7}`) // One of two devices has changed.
+		grouped.read("t", "", `{"k":1,"x":7}`, `{"k":2,"x":"n/a"}`)
 	})
 }
 
@@ -282,8 +285,9 @@ func TestChangesBetweenNumbersArraysAndBooleans(t *testing.T) {
 		{wide, `{"x":7}`, `{"x":["on"]}`, "to an object or an array", "exclude_fields: [x]"},
 		{wide, `{"x":[7]}`, `{"x":"7"}`, "has had strings instead of numbers", "exclude_fields: [x]"},
 		{wide, `{"x":[7]}`, `{"x":{"a":7}}`, notList, "exclude_fields: [x]"},
-		{wide, `{"x":[7]}`, `{"x":[7,"2.5"]}`, notList, "fields: ['*', '*[:]', 'x[:]']"},
-		{"fields: '**[*]'", `{"a":{"x":[7]}}`, `{"a":{"x":[7,"2.5"]}}`, notList, "fields: ['**[*]', 'a.x[*]']"},
+		{wide, `{"x":[7]}`, `{"x":[7,"2.5"]}`, "", ""},
+		{wide, `{"x":[7]}`, `{"x":["7","2.5"]}`, notList, "fields: ['*', '*[:]', 'x[:]']"},
+		{"fields: '**[*]'", `{"a":{"x":[7]}}`, `{"a":{"x":["7","2.5"]}}`, notList, "fields: ['**[*]', 'a.x[*]']"},
 		{"fields: '*[:]'", `{"x":[7]}`, `{"x":[true]}`, notList, "booleans: true"},
 		{"fields: '*[:]'", `{"x":[7]}`, `{"x":7}`, notList, "exclude_fields: [x]"},
 	} {

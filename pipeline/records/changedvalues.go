@@ -19,8 +19,8 @@ import (
 //
 // Producers write strings such as "n/a" for a missing reading, so 21.5, "n/a", 21.7 is no problem. Only a long run
 // without any number is, and it has to last for minutes, because a fast sensor writes many while it restarts. A string
-// such as "21.6" is a lost reading, however, so these count even between numbers, as when one of several producers has
-// changed.
+// such as "21.6" is aggregated if its window and group has a real number too. With groups or in arrays, it may be a lost
+// reading even between numbers, as when one of several devices has changed, so there these strings always count.
 
 const (
 	leastRun    = 30 // values of another type, with no number between them
@@ -105,9 +105,10 @@ func (d *Decoder) checkValueTypes() {
 	// The column of a sink with one topic proves that the field was a number, even if it was restored from a snapshot.
 	// That does not hold for an array, which joins with [null] too.
 	onlyTopic := rs.topic.topics.Load() == 1
+	hasGroups := len(d.serde.plan.Spec.GroupBy) > 0
 	for _, value := range d.acceptedMistyped() {
 		field := v.suspectOf(rs.batch, value.column)
-		hasChanged := field.add(value, rs.now)
+		hasChanged := field.add(value, rs.now, hasGroups || value.column.IsArray)
 		wasNumber := v.wasNumber[value.column] || onlyTopic && !value.column.IsArray
 		if hasChanged && wasNumber && field.repeat.passes(rs.now, repeatEvery) {
 			d.observeChange(value)
@@ -161,8 +162,9 @@ func lastNumberIn(b *stream.Batch, column format.Place) int {
 	return -1
 }
 
-// add counts a value, and reports whether it shows that the field has changed.
-func (s *suspect) add(value mistypedValue, now time.Time) bool {
+// add counts a value, and reports whether it shows that the field has changed. mayBeLost says that a numeric string
+// may be left out although other rows have numbers.
+func (s *suspect) add(value mistypedValue, now time.Time, mayBeLost bool) bool {
 	if s.run == 0 {
 		s.runSince = now
 	}
@@ -172,7 +174,7 @@ func (s *suspect) add(value mistypedValue, now time.Time) bool {
 	if value.found == format.OtherString {
 		return s.run >= leastRun && now.Sub(s.runSince) >= leastOutage
 	}
-	if value.found != format.QuotedNumber {
+	if value.found != format.QuotedNumber || !mayBeLost {
 		return s.run >= leastRun
 	}
 	s.quoted++
@@ -233,7 +235,11 @@ func mistypeRemedy(plan *planner.Plan, source int, f stream.Field, found format.
 	}
 	// Listing an array converts its quoted numbers, but any other string would make its record bad.
 	if kind, ok := convertible[found]; ok && (!isArray || found != format.OtherString) {
-		coverage.Add([]stream.Leaf{{Steps: steps, Kind: stream.LeafPlain}, {Steps: steps, Kind: kind}}, nil)
+		if kind == stream.LeafQuoted && !isArray {
+			kind = stream.LeafMixed // A coverage has no advice for numeric strings beside numbers.
+		}
+		coverage.Add([]stream.Leaf{{Steps: steps, Kind: stream.LeafPlain}}, nil)
+		coverage.Add([]stream.Leaf{{Steps: steps, Kind: kind}}, nil)
 	}
 	return typeRemedy(plan, source, []string{path}, nil, coverage)
 }
@@ -250,6 +256,10 @@ func describeMistype(topic string, f stream.Field, found format.Mistype, remedy 
 	if f.Elements != stream.NoElements {
 		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s was an array of numbers, but has other values in "+
 			"recent records, so its statistics are null or cover only some values.", path, topic).Do(changeBack, remedy)
+	}
+	if found == format.QuotedNumber {
+		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s changed from a number to a string in recent records, "+
+			"so its statistics are null wherever a window and group has no real number.", path, topic).Do(changeBack, remedy)
 	}
 	return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s changed from a number to %s in recent records, "+
 		"so its statistics are null or cover only some records.", path, topic, found).Do(changeBack, remedy)

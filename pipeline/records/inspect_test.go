@@ -55,7 +55,8 @@ func (w *watched) decode(values ...string) (*stream.Batch, string) {
 	return &rows.Batches[0], w.log.String()
 }
 
-// Nothing was known at the start. One string among many records is found, too, and told once.
+// Nothing was known at the start. One boolean among many records is found, too, and told once. A numeric string is
+// aggregated beside the numbers.
 func TestNumbersOfLaterRecordsAreLoggedOnce(t *testing.T) {
 	w := watch(t, func(*spec.Pipeline) {})
 	if _, log := w.decode(`{"w":1}`, `{"w":1,"a":{"b":2}}`); !strings.Contains(log, `fields=[a.b] write="`+"`fields: ['*', 'a.*']` in the source\"") {
@@ -63,6 +64,10 @@ func TestNumbersOfLaterRecordsAreLoggedOnce(t *testing.T) {
 	}
 	many := slices.Repeat([]string{`{"w":1,"a":{"b":2}}`}, 1000)
 	many[501] = `{"w":"30"}`
+	if _, log := w.decode(many...); log != "" {
+		t.Errorf("got %s", log)
+	}
+	many[501] = `{"w":true}`
 	if _, log := w.decode(many...); strings.Count(log, "\n") != 1 || !strings.Contains(log, `WARN msg="The statistics for field w leave out some records`) {
 		t.Errorf("got %s", log)
 	}
@@ -91,7 +96,7 @@ func TestAdviceForArraysOfCounters(t *testing.T) {
 // To list w would make the records bad in which it is an array.
 func TestNoAdviceThatMakesRecordsBad(t *testing.T) {
 	w := watch(t, func(*spec.Pipeline) {})
-	if _, log := w.decode(`{"w":1}`, `{"w":"2"}`, `{"w":["a"]}`); !strings.Contains(log, "fields=[w]") || strings.Contains(log, "write") {
+	if _, log := w.decode(`{"w":"1"}`, `{"w":"2"}`, `{"w":["a"]}`); !strings.Contains(log, "fields=[w]") || strings.Contains(log, "write") {
 		t.Errorf("got %s", log)
 	}
 }

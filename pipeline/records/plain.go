@@ -16,7 +16,7 @@ import (
 // What counts in a record must not depend on earlier records, or a restart would change results. So
 // a field that fields does not list has a column of its own for its operations, which takes only
 // numbers, and expressions have another. Unless a glob reaches into objects, that column takes only
-// the number under that very key.
+// the number under that very key. The numeric strings of such a field join in the same way, with another column.
 
 // plainDecoder is a decoder of such a format, and how many columns the layout had when it was made.
 type plainDecoder struct {
@@ -65,6 +65,7 @@ func (d *Decoder) join(t topicShard, names []string) (of *decoder, layout planne
 	d.serde.mu.Lock()
 	defer d.serde.mu.Unlock()
 	to := t.layouts[t.source]
+	names, quoted := splitQuoted(names)
 	names, arrays := d.serde.splitArrays(t.source, names)
 	has := func(path string, e stream.Elementwise) bool {
 		return slices.ContainsFunc(to.Fields, func(f stream.Field) bool { return f.Path == path && f.Elements == e })
@@ -84,9 +85,26 @@ func (d *Decoder) join(t topicShard, names []string) (of *decoder, layout planne
 	if err := t.addFields(arrays); err != nil {
 		return nil, layout, err
 	}
+	for _, path := range quoted {
+		if to.LacksQuoted(path) {
+			to.AddQuoted(path)
+		}
+	}
 	delete(d.plain, to)
 	of, err = d.compilePlain(t)
 	return of, *to, err
+}
+
+// splitQuoted takes the paths of numeric strings out of a format.NewFields.
+func splitQuoted(paths []string) (others, quoted []string) {
+	for _, path := range paths {
+		if field, isQuoted := strings.CutPrefix(path, format.QuotedPrefix); isQuoted {
+			quoted = append(quoted, field)
+		} else {
+			others = append(others, path)
+		}
+	}
+	return others, quoted
 }
 
 // splitArrays divides the paths of a format.NewFields into those of numbers, and the fields of arrays.
@@ -119,6 +137,11 @@ func (d *Decoder) compilePlain(t topicShard) (*decoder, error) {
 		Open: func(path string, inner bool) (number, inside bool) { return plan.Opens(t.source, path, inner) },
 	}
 	request.Booleans = source.Spec.Booleans
+	request.SkipsCountOfResults = planner.TakesCount(plan, source)
+	if planner.TakesQuoted(plan, source) {
+		now := *layout // The decoder asks without the lock, while other goroutines may add fields.
+		request.OpenQuoted = now.LacksQuoted
+	}
 	if planner.HasArrays(source) {
 		request.OpenArray = func(path string, inner bool, e stream.Elementwise) bool {
 			return planner.OpensArray(plan, t.source, path, inner, e)

@@ -85,6 +85,7 @@ func (rs *rowDecoder) end() {
 	rs.decode()
 	b, last := rs.batch, rs.from[len(rs.from)-1]
 	b.Fields = rs.layout.Fields
+	b.Quoted = rs.layout.Quoted
 	b.Next, b.Epoch = last.Offset+1, last.LeaderEpoch
 	if rs.rows.seal(b, rs.from); b.Several {
 		b.Part = partsOf(*b, rs.cuts)
@@ -195,12 +196,12 @@ func (rs *rowDecoder) joined(err error, tests format.Decoder, r *kgo.Record, bod
 	if !ok || len(rs.layout.Fields)+len(found) > mostShown/2 && rs.leavesOut(tests, r, body) {
 		return false
 	}
-	had := len(rs.layout.Fields)
+	had := len(rs.layout.Fields) + len(rs.layout.Quoted)
 	if rs.decoder, rs.layout, rs.err = rs.join(rs.topic, found); rs.err != nil {
 		return true
 	}
 	rs.widen()
-	return len(rs.layout.Fields) > had // If no field has joined, reading the record again would never end.
+	return len(rs.layout.Fields)+len(rs.layout.Quoted) > had // If no field has joined, reading the record again would never end.
 }
 
 // keep adds the rows of records whose columns are filled.

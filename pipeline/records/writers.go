@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
@@ -105,7 +106,7 @@ func (d *Decoder) copyOf(t topicShard, w writerSchema, shared *decoder) *decoder
 			own.timing = d.serde.compileTiming(t, own.whole)
 		}
 		if own.codec != nil {
-			own.codec, _ = format.WithChecks(t.layouts[t.source].Columns, own.schema.Compile) // it has been compiled before
+			own.codec, _ = format.WithChecks(d.serde.columnsIn(t, own.schema), own.schema.Compile) // it has been compiled before
 		}
 	}
 	if shared.taken = true; len(d.own) > maxDecoders {
@@ -297,5 +298,22 @@ func (s *Serde) grow(t topicShard, schema writer) error {
 // project compiles a decoder for the layout's columns. Columns that the schema does not
 // have are missing in its records.
 func (s *Serde) project(t topicShard, schema *format.Schema, w writerSchema) (format.Decoder, string) {
-	return format.Project(schema, t.nameOf(w), t.layouts[t.source].Columns, planner.MustBeNumbers(s.plan, t.source))
+	return format.Project(schema, t.nameOf(w), s.columnsIn(t, schema), planner.MustBeNumbers(s.plan, t.source))
+}
+
+// columnsIn returns the layout's columns as they are read from the records of a schema. In aggrun's own results, the
+// column that another schema's count has brought is missing, so it gets a path that no schema has.
+func (s *Serde) columnsIn(t topicShard, schema *format.Schema) []stream.Column {
+	columns := t.layouts[t.source].Columns
+	isResult := slices.ContainsFunc(schema.Fields(), func(f stream.Field) bool { return f.Path == stream.WindowSizeField })
+	if !isResult || !planner.TakesCount(s.plan, planner.Open(s.plan).Sources[t.source]) {
+		return columns
+	}
+	columns = slices.Clone(columns)
+	for i, c := range columns {
+		if c.Path == stream.CountField && c.Optional {
+			columns[i].Path = "count outside results"
+		}
+	}
+	return columns
 }

@@ -145,6 +145,11 @@ type Request struct {
 	// OpenArray says whether the array at a path joins, to be aggregated in the way e. If it has no such column yet,
 	// NewFields lists it with [*] after its path. nil: none joins.
 	OpenArray func(path string, inner bool, e stream.Elementwise) bool
+	// OpenQuoted says whether a path that Open accepts needs a column for numeric strings. If a row has one there, NewFields
+	// lists the path after QuotedPrefix. nil: optional columns take no such strings, even in an array of numbers.
+	OpenQuoted func(path string) bool
+	// SkipsCountOfResults says that stream.CountField neither joins nor fills optional columns in aggrun's own results.
+	SkipsCountOfResults bool
 	// Booleans says that booleans count as numbers, both for optional columns and for fields that join.
 	Booleans bool
 	// OnlyInWhere says whether where is the only setting that names the field at a path. It may be nil.
@@ -155,6 +160,19 @@ type Request struct {
 	// Mistyped is told of each value, other than null, that an optional column of numbers ignores, and once for each row in
 	// which an optional column of elements ignores something. It may be nil.
 	Mistyped func(in Place, row int, found Mistype)
+}
+
+// QuotedPrefix begins the paths in NewFields at which a row has a numeric string. No field that can join begins like this.
+const QuotedPrefix = stream.Outer
+
+// WithoutCount removes stream.CountField from the new fields of a row. It returns nil if no other is left.
+func WithoutCount(news NewFields) (others NewFields) {
+	for _, path := range news {
+		if path != stream.CountField && path != QuotedPrefix+stream.CountField {
+			others = append(others, path)
+		}
+	}
+	return others
 }
 
 // Results says what an encoder writes.

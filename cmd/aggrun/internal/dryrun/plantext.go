@@ -103,7 +103,7 @@ func startText(of spec.Start, flag *spec.Start) string {
 }
 
 func fields(p *pipeline.Plan, src spec.Source) string {
-	text := "every numeric field except time, window_size and count"
+	text := "every numeric field except time and window_size"
 	if len(p.Spec.GroupBy) > 0 || src.Time != nil {
 		text += ", and except the fields of group_by and time"
 	}

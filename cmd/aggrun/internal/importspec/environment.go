@@ -171,7 +171,7 @@ func excludeTopics(c *conversion, a *aggregation, list string) error {
 	return nil
 }
 
-// ofWindow are the fields that both programs leave out by default.
+// ofWindow are the fields that both programs leave out by default, although aggrun takes count outside its own results.
 var ofWindow = []string{"time", "window_size", "count"}
 
 // excludeFields converts a list that replaces kafka-aggregator's default, while exclude_fields adds to

@@ -73,6 +73,9 @@ func (e *Explainer) noteSamples(b *batch, inputs [][]float64, counted []int) {
 			names = e.plan.NamesInInput(b.source, input)
 		} else {
 			i := slices.IndexFunc(b.Fields, func(f stream.Field) bool { return f.Input == input })
+			if i < 0 { // The field has had only numeric strings.
+				continue
+			}
 			t = track{sink: b.sink, input: -1, field: b.source.ShownName(b.Fields[i].Path)}
 			names = []string{t.field}
 		}

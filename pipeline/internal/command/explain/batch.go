@@ -74,6 +74,11 @@ func (b *batch) eachValue(row int, use func(name string, value stream.GroupValue
 			use(b.nameOf(f), b.valueOf(f, row))
 		}
 	}
+	for _, f := range b.Quoted { // A field that has only strings has no column, so its values are not shown.
+		if b.hasValue(f, row) {
+			use(b.nameOf(f), b.valueOf(f, row))
+		}
+	}
 	for i := range b.named {
 		use(b.named[i].Name, b.named[i].Of(b.deriver, row))
 	}

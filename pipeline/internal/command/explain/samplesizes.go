@@ -36,7 +36,13 @@ func (sizes sampleSizes) add(o owner, b *batch, inputs [][]float64, row int) {
 	if sizes[o] == nil {
 		sizes[o] = map[string]*sampleSize{}
 	}
-	for _, f := range b.Fields {
+	fields := slices.Clip(b.Fields)
+	for _, f := range b.Quoted {
+		if !slices.ContainsFunc(b.Fields, func(other stream.Field) bool { return other.Path == f.Path }) {
+			fields = append(fields, f)
+		}
+	}
+	for _, f := range fields {
 		size := sizes[o][f.Name]
 		if size == nil {
 			size = &sampleSize{}

@@ -223,6 +223,10 @@ type Lacks struct {
 	// UncheckedThrough. It is independent of the other fields, and gives these windows no warning.
 	Unchecked        bool
 	UncheckedThrough int64
+
+	// Narrow says that a release up to 0.9.0 has begun some of the windows, and may have left out values that this one
+	// selects (see shape.Shape.Wide). It is independent of the other fields too.
+	Narrow bool
 }
 
 // MayAddState reports whether a version can have accumulators or series that another one lacks, if they differ in the

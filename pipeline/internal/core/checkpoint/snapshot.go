@@ -121,8 +121,8 @@ type Snapshot struct {
 	// Layout is the first link, and Panes is what follows the header in the second one.
 	Layout, Panes []byte
 
-	// Fields are the fields of the source. The client sets them, once it has restored Layout.
-	Fields []stream.Field
+	// Fields and Quoted are those of the source, as in stream.Batch. The client sets them, once it has restored Layout.
+	Fields, Quoted []stream.Field
 
 	// lacks names the results of this version that have no value in the open panes.
 	lacks Lacks
@@ -190,6 +190,9 @@ func (r Rules) readableSnapshot(p stream.Partition, stored *Checkpoint, keepOpen
 
 // NotChecked is why a snapshot is not used after an edit of source.expect, which no hash of a commit shows.
 const NotChecked = "has not been checked against the conditions that this version expects"
+
+// BegunNarrow is why a snapshot is not used after an upgrade from 0.9.0 or earlier (see Lacks.Narrow).
+const BegunNarrow = "was begun by a release that left out numeric strings and fields called count"
 
 // otherRules is why a snapshot is not used by a worker whose windows lie elsewhere.
 const otherRules = "was made with different time zone data"
@@ -288,8 +291,12 @@ func (r Rules) checkLoadedSnapshot(
 		return nil, "lacks the results that this version has added"
 	}
 	// A condition must not change a number, so it is not worth the rows that only the snapshot remembers for deduplication.
-	if s.lacks.Unchecked && recordsAreThere && replayAllowed && stored.UniqueStart().Offset >= b.Start {
+	replayIsExact := recordsAreThere && replayAllowed && stored.UniqueStart().Offset >= b.Start
+	if s.lacks.Unchecked && replayIsExact {
 		return nil, NotChecked
+	}
+	if s.lacks.Narrow && replayIsExact {
+		return nil, BegunNarrow
 	}
 	return s, ""
 }

@@ -59,7 +59,7 @@ func (s *shard) applyOrHold(p *partition, b *stream.Batch, now int64) error {
 // applyBatch applies a batch of a partition's records in offset order, and updates the partition's watermark and
 // offset. It ignores the records that it has applied before, so each one counts once even if it is fetched again.
 func (s *shard) applyBatch(p *partition, b *stream.Batch, now int64) error {
-	s.noteFields(p, b.Fields) // The shard's results need the fields that its sources have had so far.
+	s.noteFields(p, b.Fields, b.Quoted) // The shard's results need the fields that its sources have had so far.
 	if b.Next <= p.offsets.applied {
 		return nil
 	}

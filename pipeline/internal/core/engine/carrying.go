@@ -44,7 +44,7 @@ func newCarrying(s *shard) windowing {
 func (k *carrying) restore(p *partition, pos checkpoint.Position) {
 	k.keeper.restore(pos)
 	k.lapsesDue = stream.None
-	k.shard.noteFields(p, pos.Fields)
+	k.shard.noteFields(p, pos.Fields, nil)
 }
 
 // section returns the part of a checkpoint that points to the carry in the state topic, as the commit that is being

@@ -309,7 +309,7 @@ func (g *gate) earlyRun(h *hold, offset, latestTime, horizon int64) (run spans.R
 func (g *gate) applyEarly(p *partition, b *stream.Batch, from, to int, run spans.Run) error {
 	s := g.shard
 	h := g.holds[p]
-	s.noteFields(p, b.Fields) // The shard's results need the fields that its sources have had so far.
+	s.noteFields(p, b.Fields, b.Quoted) // The shard's results need the fields that its sources have had so far.
 	countedByEarlierOwner := h.state.Early.Has(b.Offsets[from], slices.Max(b.Times[from:to]))
 	if !countedByEarlierOwner {
 		p.countEarly(b, from, 1)

@@ -34,6 +34,8 @@ type shard struct {
 	// fields has, for each source of the plan, the fields that its batches have had so far. If the sink's schema has
 	// more, the encoder fills them in.
 	fields [][]stream.Field
+	// quoted has, for each source, the fields that have had numeric strings.
+	quoted [][]stream.Field
 	// topicsSection is the checkpoint.SectionTopics of these partitions.
 	topicsSection string
 
@@ -100,6 +102,7 @@ func newShard(shared *common, name, sink string) *shard {
 		name:             name,
 		sink:             sink,
 		fields:           make([][]stream.Field, len(shared.plan.Sources)),
+		quoted:           make([][]stream.Field, len(shared.plan.Sources)),
 		committedThrough: stream.None,
 		closedThrough:    stream.None,
 		shortenedThrough: stream.None,
@@ -116,9 +119,12 @@ func newShard(shared *common, name, sink string) *shard {
 
 // noteFields notes the fields that the source of a partition has, according to a batch or to stored state. The list of
 // a source only grows, so the longer one is the newer one.
-func (s *shard) noteFields(p *partition, fields []stream.Field) {
+func (s *shard) noteFields(p *partition, fields, quoted []stream.Field) {
 	if len(fields) > len(s.fields[p.Source]) {
 		s.fields[p.Source] = fields
+	}
+	if len(quoted) > len(s.quoted[p.Source]) {
+		s.quoted[p.Source] = quoted
 	}
 }
 

@@ -2,8 +2,10 @@ package engine
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/shape"
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -47,9 +49,9 @@ type Upload struct {
 // topic has, and now is the clock time in ns.
 //
 // The pointer notes the end of stateTopic, since no record of the links can come before that offset. It also notes now,
-// from which the age of the snapshot is told. AppendTo leaves layout as it is.
+// from which the age of the snapshot is told. FirstLink leaves layout as it is.
 func (u *Upload) Links(layout []byte, stateTopic state.Extent, now int64) (state.Pointer, []state.Link) {
-	chain, base := state.Begin(u.description.AppendTo(layout), stateTopic, now)
+	chain, base := state.Begin(planner.FirstLink(layout, u.description), stateTopic, now)
 	chain, panes := chain.Extend(u.Data)
 	return chain.Pointer, []state.Link{base, panes}
 }
@@ -134,7 +136,7 @@ func (s *shard) encodeSnapshot(p *partition) (*Upload, checkpoint.SnapshotRef) {
 	// The header has the least event time that max_future has refused lately, so that the next owner does not come to
 	// accept it (tick.go). It also has the bounds of the panes, because workers can differ in their time zone data.
 	checkpoint.AppendSnapshotHeader(&w, p.replay.leastRefusedTime, p.Starts(), s.plan.Windows)
-	s.store.Encode(&w, &p.Panes, s.fields[p.Source])
+	s.store.Encode(&w, &p.Panes, slices.Concat(s.fields[p.Source], s.quoted[p.Source]))
 	// This label identifies the settings of source.unique, and is 0 without it.
 	dedupLabel := p.saveDedup(&w)
 
@@ -225,7 +227,7 @@ func (s *shard) restoreSnapshot(p *partition, pos checkpoint.Position) error {
 	}
 	r := state.NewReader(stored.Panes)
 	// The translation matches the stored accumulators with those of the present spec, which may have changed.
-	translation, err := s.plan.Translate(p.Source, stored.Layout, stored.Fields)
+	translation, err := s.plan.Translate(p.Source, stored.Layout, slices.Concat(stored.Fields, stored.Quoted))
 	if err == nil {
 		s.store.Decode(r, &p.Panes, translation)
 	}
@@ -241,7 +243,7 @@ func (s *shard) restoreSnapshot(p *partition, pos checkpoint.Position) error {
 		return unreadableSnapshot(p.ID)
 	}
 
-	s.noteFields(p, stored.Fields) // A restored window may close before any batch has brought the fields.
+	s.noteFields(p, stored.Fields, stored.Quoted) // A restored window may close before any batch has brought the fields.
 	p.snapshot.SnapshotRef = stored.SnapshotRef
 	p.replay.leastRefusedTime = stored.Refused
 	// Takeover is set if another version of the pipeline has made the commit.

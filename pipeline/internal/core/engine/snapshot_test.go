@@ -58,19 +58,22 @@ func longPlan(t testing.TB, text string) *planner.Plan {
 
 // rig is a broker for one worker at a time. Its source keeps only the records that have not been committed.
 type rig struct {
-	t       *testing.T
-	plan    *planner.Plan
-	state   state.Memory
-	commits map[stream.Partition]checkpoint.Committed
-	ends    map[stream.Partition]int64
-	now     int64
-	results []map[string]any
-	counts  engine.Counts
-	unsaved bool                  // it takes no snapshots
-	keep    bool                  // --keep-open-windows
-	located []checkpoint.Position // at the last restart
-	digest  uint64                // of the last version in an updates topic
-	raw     bool                  // results keep their zeros and nulls
+	t        *testing.T
+	plan     *planner.Plan
+	state    state.Memory
+	commits  map[stream.Partition]checkpoint.Committed
+	ends     map[stream.Partition]int64
+	now      int64
+	results  []map[string]any
+	counts   engine.Counts
+	unsaved  bool                  // it takes no snapshots
+	keep     bool                  // --keep-open-windows
+	located  []checkpoint.Position // at the last restart
+	digest   uint64                // of the last version in an updates topic
+	raw      bool                  // results keep their zeros and nulls
+	narrow   bool                  // snapshots are loaded as 0.9.0 would have written them
+	retains  bool                  // the source keeps all records
+	warnings stream.Warnings       // of all results
 
 	worker *engine.Worker
 	serde  *records.Serde
@@ -96,6 +99,9 @@ func (r *rig) Bounds([]stream.Partition) (map[stream.Partition]checkpoint.Bounds
 	all := map[stream.Partition]checkpoint.Bounds{}
 	for _, id := range both {
 		all[id] = checkpoint.Bounds{Start: r.ends[id], End: stream.End{Stable: r.ends[id], High: r.ends[id], Asked: stream.None}}
+		if r.retains {
+			all[id] = checkpoint.Bounds{End: all[id].End}
+		}
 	}
 	return all, nil
 }
@@ -110,7 +116,22 @@ func (r *rig) AtTime(ids []stream.Partition, _ int64) (map[stream.Partition]chec
 
 func (r *rig) Newest([]stream.Partition) (map[stream.Partition]int64, error) { return nil, nil }
 
-func (r *rig) Load(p []state.Pointer) (map[state.Pointer][][]byte, error) { return r.state.Load(p) }
+func (r *rig) Load(p []state.Pointer) (map[state.Pointer][][]byte, error) {
+	found, err := r.state.Load(p)
+	for _, links := range found {
+		if r.narrow && len(links) == 2 {
+			links[0] = withoutSupplement(links[0])
+		}
+	}
+	return found, err
+}
+
+// withoutSupplement returns the first link of a snapshot as 0.9.0 would have written it.
+func withoutSupplement(link []byte) []byte {
+	layout, d, _ := shape.Split(link)
+	d.Wide = false
+	return d.AppendTo(layout)
+}
 
 // restart begins a new process.
 func (r *rig) restart(accept bool) error {
@@ -130,7 +151,7 @@ func (r *rig) restart(accept bool) error {
 			pos.Fields, err = r.serde.Remember("t", pos.Carry.Table.Fields(0))
 		}
 		if s := pos.Snapshot; s != nil {
-			_, s.Fields, err = records.RestoreLayout(r.serde, "t", s.Layout)
+			s.Fields, s.Quoted, err = records.RestoreLayout(r.serde, "t", s.Layout)
 		}
 	}
 	if err != nil {
@@ -171,6 +192,9 @@ func (r *rig) Commit(c *engine.Commit) (bool, error) {
 	}
 	var out records.Outgoing
 	err := r.serde.Encode(r.t.Context(), c.Results, &out)
+	for i := range c.Results {
+		r.warnings |= c.Results[i].Warnings
+	}
 	for _, result := range out.All {
 		var values map[string]any
 		r.must(json.Unmarshal(result.Value, &values))
@@ -274,9 +298,10 @@ type stored struct {
 
 // The files have what another process stored after five rounds. Later releases have to continue from them, so
 // they are never changed. Version 2 adds the description; a release that reads version 1 passes over that.
+// Version 3 adds the supplement for numeric strings.
 func TestStoredSnapshots(t *testing.T) {
 	for i, text := range longSpecs[:4] {
-		for version := 1; version <= 2; version++ {
+		for version := 1; version <= 3; version++ {
 			plan, file := longPlan(t, text), fmt.Sprintf("testdata/snapshot-v%d-%d.json", version, i)
 			calm := newRig(t, plan)
 			for round := range uint64(5) {
@@ -323,6 +348,9 @@ func (r *rig) stored(version int) (s stored) {
 		parts := found[k.Snapshot().Pointer]
 		if version == 1 {
 			parts[0], _, _ = shape.Split(parts[0])
+		}
+		if version == 2 {
+			parts[0] = withoutSupplement(parts[0])
 		}
 		chain, base := state.Begin(parts[0], state.Extent{}, 0)
 		_, panes := chain.Extend(parts[1])

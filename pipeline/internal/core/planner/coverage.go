@@ -115,15 +115,41 @@ func (c *Coverage) Add(leaves []stream.Leaf, schema Numbers) {
 			at.kinds |= 1 << l.Kind
 			continue // most leaves are of this kind
 		}
+		if c.isAmongNumbers(l, leaves) {
+			continue
+		}
 		if taken := l.IsNumber() && takes(l); taken || !c.excludesElements(l) {
 			c.add(l, taken)
 		}
 	}
 }
 
+// isAmongNumbers reports whether a leaf is a numeric string in an array that is aggregated, and that has a real number in
+// the same record. leaves are those of that record.
+func (c *Coverage) isAmongNumbers(l stream.Leaf, leaves []stream.Leaf) bool {
+	if l.Kind != stream.LeafQuoted || !l.InArray() || !TakesQuoted(c.plan, c.source) {
+		return false
+	}
+	return slices.ContainsFunc(leaves, func(other stream.Leaf) bool {
+		return other.Kind == stream.LeafPlain && other.Name() == l.Name() && c.opens(other)
+	})
+}
+
+// countsBesideNumbers reports whether a leaf is a numeric string that is aggregated if its field has real numbers too.
+func (c *Coverage) countsBesideNumbers(l stream.Leaf) bool {
+	return l.Kind == stream.LeafQuoted && !l.InArray() && TakesQuoted(c.plan, c.source)
+}
+
 func (c *Coverage) add(l stream.Leaf, taken bool) {
 	at := c.place(l, taken)
 	if at == nil {
+		return
+	}
+	if taken && c.countsBesideNumbers(at.leaf) {
+		at.leaf = stream.Leaf{}
+	}
+	if at.taken && c.countsBesideNumbers(l) {
+		at.kinds |= 1 << l.Kind
 		return
 	}
 	if !taken {

@@ -12,6 +12,7 @@ import (
 
 // reserved are the output record's own names. A source field with such a name is aggregated only
 // if the spec lists it, or takes it by a glob that is more than stars: time is mostly event time.
+// TakesCount makes an exception for count.
 var reserved = []string{"time", "window_size", "count"}
 
 // Numbers is what a writer schema says about the numbers in its records.
@@ -93,8 +94,10 @@ func (p *Plan) Take(source int, schema Numbers) (picked []stream.Field, err erro
 		}
 		met[f.Path] = true
 	}
-	for _, f := range schema.Fields() {
-		take(f, p.takesTop(s, f.Path))
+	atTop := schema.Fields()
+	for _, f := range atTop {
+		isCountOfResult := f.Path == stream.CountField && !s.selects(f.Path) && indexOfPath(atTop, stream.WindowSizeField) >= 0
+		take(f, p.takesTop(s, f.Path) && !isCountOfResult)
 	}
 	for _, sel := range s.take {
 		if !sel.glob {
@@ -140,7 +143,46 @@ func (p *Plan) takeArrays(s *Source, schema Numbers, results map[string]bool) (p
 // takesTop reports whether operations are computed of a number at the top.
 func (p *Plan) takesTop(s *Source, path string) bool {
 	yields := slices.Contains(reserved, path) && !s.lists(path) && p.aggregated(s, path)
-	return s.selects(path) && !s.used(path) && !s.inTable(path) && !yields && !s.isExtra(path)
+	isSelected := s.selects(path) || path == stream.CountField && TakesCount(p, s)
+	return isSelected && !s.used(path) && !s.inTable(path) && !yields && !s.isExtra(path)
+}
+
+// TakesCount reports whether a source selects the field count only by default or by stars. It then does so outside
+// aggrun's own results (see stream.CountField), and only if no name of a result can clash, which would stop the pipeline.
+// This rule is not a part of selects, because stored hashes depend on that.
+func TakesCount(p *Plan, s *Source) bool {
+	const path = stream.CountField
+	isReached := s.takesAll() || slices.ContainsFunc(s.take, func(sel selector) bool { return sel.matches(path) })
+	if len(p.Operations) == 0 || !isReached || s.selects(path) || s.excludes(path) {
+		return false
+	}
+	name := s.rename(stream.Field{Path: path}).Name
+	_, isDerived := s.find(name)
+	mayShareSink := len(p.Spec.Sources) > 1 && !strings.Contains(p.Spec.Sink.Topic, stream.Placeholder)
+	if isDerived || mayShareSink {
+		return false
+	}
+	for from, to := range s.Spec.Map {
+		if from != path && to == name {
+			return false
+		}
+	}
+	taken := p.takenWithAggregates()
+	return !slices.ContainsFunc(p.Operations, func(op functions.Function) bool { return taken[stream.OutputName(op.Name, name)] != "" })
+}
+
+// TakesQuoted reports whether a source aggregates numeric strings in fields that it does not list. OTLP has strings
+// only in labels, and a line of text has no types.
+func TakesQuoted(p *Plan, s *Source) bool {
+	hasFormat := s.Spec.Format == spec.FormatJSON || s.Spec.Format == spec.FormatInflux
+	return hasFormat && len(p.Operations) > 0 && SelectsUnlisted(s)
+}
+
+// SelectsMore reports whether a source has had values that releases up to 0.9.0 left out. fields and quoted are as in
+// stream.Batch.
+func SelectsMore(p *Plan, s *Source, fields, quoted []stream.Field) bool {
+	hasCount := indexOfPath(fields, stream.CountField) >= 0 && TakesCount(p, s)
+	return hasCount || slices.ContainsFunc(quoted, func(f stream.Field) bool { return indexOfPath(fields, f.Path) >= 0 })
 }
 
 // result is what all names of the field's results have in common.

@@ -122,7 +122,7 @@ func (p Opened) ChangeFrom(source int, old *Layout) (checkpoint.Difference, []st
 
 // LacksAfter returns what a source would lack in a window that the version with a layout has begun.
 func LacksAfter(p Opened, source int, old *Layout) checkpoint.Lacks {
-	link := shape.Description{Shape: Open(old.plan).Shape(old.index)}.AppendTo(old.Stored())
+	link := FirstLink(old.Stored(), shape.Description{Shape: Open(old.plan).Shape(old.index)})
 	lacks, _ := p.lacksIn(source, link, []int64{0}) // fields whose names clash are refused at the start
 	return lacks
 }
@@ -194,6 +194,7 @@ func (p Opened) lacksIn(source int, link []byte, starts []int64) (lacks checkpoi
 	inherited := make([]shape.Inherited, len(p.Sources))
 	for _, start := range starts {
 		inherited[source] = t.Inherits(start)
+		lacks.Narrow = lacks.Narrow || inherited[source].Narrow
 		blanks := p.Blanks(inherited)
 		if blanks.lacksCheck(source) {
 			lacks.Unchecked = true

@@ -15,6 +15,7 @@ type Layout struct {
 	Numbers int // columns in Batch.Numbers
 	Texts   int // columns in Batch.Texts
 	Fields  []stream.Field
+	Quoted  []stream.Field      // as in stream.Batch
 	Groups  []stream.GroupField // by part of group_by, with the types that schemas have shown so far
 
 	plan   *Plan
@@ -70,15 +71,73 @@ func (l *Layout) Add(f stream.Field) error {
 	if i, ok := l.source.bare[f.Path]; ok && shared {
 		f.Input = i
 	} else {
-		f.Input = l.fixed + l.joined
-		l.joined++
+		f.Input = l.inputFor(f.Path, l.Quoted)
 		if l.rests {
 			f.Rests = l.column(f.Path, stream.Rest, shared, !listed)
-			l.joined++
 		}
 	}
 	l.Fields = append(l.Fields, f)
 	return nil
+}
+
+// inputFor returns the input that a path has among some fields, or else a new one. The rests take the next input.
+func (l *Layout) inputFor(path string, among []stream.Field) int {
+	if i := indexOfPath(among, path); i >= 0 {
+		return among[i].Input
+	}
+	input := l.fixed + l.joined
+	l.joined++
+	if l.rests {
+		l.joined++
+	}
+	return input
+}
+
+// indexOfPath returns the index of the field of single values at a path, or -1.
+func indexOfPath(fields []stream.Field, path string) int {
+	return slices.IndexFunc(fields, func(f stream.Field) bool { return f.Path == path && f.Elements == stream.NoElements })
+}
+
+// mostOnlyQuoted limits the fields that have had nothing but numeric strings, because a producer may write ids as keys.
+// The strings of further fields count only from their first real number on.
+const mostOnlyQuoted = 256
+
+// LacksQuoted reports whether AddQuoted would add a column for a path.
+func (l *Layout) LacksQuoted(path string) bool {
+	if indexOfPath(l.Quoted, path) >= 0 {
+		return false
+	}
+	if len(l.Quoted) < mostOnlyQuoted || indexOfPath(l.Fields, path) >= 0 {
+		return true
+	}
+	inputsEach := 1
+	if l.rests {
+		inputsEach = 2
+	}
+	withNumbers := len(l.Fields) - len(l.source.fields) - l.arrays
+	return l.joined/inputsEach-withNumbers < mostOnlyQuoted
+}
+
+// AddQuoted gives the numeric strings at a path a column, unless they have one. They share their accumulators with the
+// real numbers there, but the field has no results until Add is called for it.
+func (l *Layout) AddQuoted(path string) {
+	if indexOfPath(l.Quoted, path) >= 0 {
+		return
+	}
+	addColumn := func(form stream.Form) int {
+		slot := l.Numbers
+		l.Columns = append(l.Columns, stream.Column{Path: path, Form: form, Slot: slot, Optional: true, Quoted: true})
+		l.Numbers++
+		l.addMissingRule()
+		return slot
+	}
+	f := l.source.rename(stream.Field{Path: path})
+	f.Input = l.inputFor(path, l.Fields)
+	f.Slot = addColumn(stream.Number)
+	if l.rests {
+		f.Rests = addColumn(stream.Rest)
+	}
+	l.Quoted = append(l.Quoted, f)
 }
 
 // addArray adds a field with Elements. It shares its column with nothing else, because it has rules of its own.
@@ -122,7 +181,10 @@ func (l *Layout) Remember(fields []stream.Field) error {
 }
 
 // sharesColumn reports whether the operations of a field have the same values as expressions that name it.
-func (s *Source) sharesColumn(path string) bool { return s.lists(path) || !s.Spec.Format.Schemaless() }
+func (s *Source) sharesColumn(path string) bool {
+	hasOwnRule := path == stream.CountField && !s.selects(path) // see TakesCount
+	return s.lists(path) || !s.Spec.Format.Schemaless() && !hasOwnRule
+}
 
 // column is the slot of a field's numbers, or of their rests. Whether a record can be used must not depend on the
 // schemas that this process has met, or a replay would decide otherwise. So a field that the
@@ -133,7 +195,7 @@ func (s *Source) sharesColumn(path string) bool { return s.lists(path) || !s.Spe
 // that is not listed do not.
 func (l *Layout) column(path string, form stream.Form, shared, optional bool) int {
 	for _, c := range l.Columns {
-		if shared && c.Path == path && c.Form == form && !c.Checked {
+		if shared && c.Path == path && c.Form == form && !c.Checked && !c.Quoted {
 			return c.Slot
 		}
 	}

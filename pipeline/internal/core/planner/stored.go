@@ -16,11 +16,54 @@ import (
 // arrays has the same bytes as in the releases before them.
 const elementsShift = 32
 
+// Releases up to 0.9.0 know no quoted fields. They expect fields in the order of their inputs, and pass over the first
+// Shape.Derived ones. So in a layout with quoted fields, the derived fields are followed by a placeholder for each input
+// that has joined, and FirstLink counts these as derived too. Such a release then drops the fields that have had only
+// strings. A placeholder has one of these texts as its Doc.
+const (
+	placeOfNumbers = "\x00numbers"
+	placeOfQuoted  = "\x00quoted"
+)
+
+// withPlaceholders returns the fields as they are stored.
+func (l *Layout) withPlaceholders() []stream.Field {
+	if len(l.Quoted) == 0 {
+		return l.Fields
+	}
+	var places []stream.Field
+	for input := l.fixed; input < l.fixed+l.joined; input++ {
+		places = append(places, stream.Field{Doc: placeOfNumbers, Input: input})
+	}
+	for _, f := range l.Quoted {
+		places[f.Input-l.fixed] = stream.Field{Path: f.Path, Doc: placeOfQuoted, Input: f.Input}
+	}
+	return slices.Insert(slices.Clone(l.Fields), len(l.source.fields), places...)
+}
+
+// FirstLink returns the first link of a snapshot, which has a stored layout and a description.
+func FirstLink(layout []byte, d shape.Description) []byte {
+	r := state.NewReader(layout)
+	for range r.Count() {
+		f, _ := readField(r)
+		if f.Doc == placeOfNumbers || f.Doc == placeOfQuoted {
+			d.Derived++
+		}
+	}
+	return d.AppendTo(layout)
+}
+
+// readField reads a stored field, and the number that has its Input and its Elements.
+func readField(r *state.Reader) (f stream.Field, input uint64) {
+	f = stream.Field{Path: r.String(), Name: r.String(), Doc: r.String(), Units: r.String(), Description: r.String()}
+	return f, r.Uint()
+}
+
 // Stored returns all that the layout has learnt from schemas and records.
 func (l *Layout) Stored() []byte {
 	var w state.Writer
-	w.Count(len(l.Fields))
-	for _, f := range l.Fields {
+	fields := l.withPlaceholders()
+	w.Count(len(fields))
+	for _, f := range fields {
 		writeStrings(&w, f.Path, f.Name, f.Doc, f.Units, f.Description)
 		w.Uint(uint64(f.Input) | uint64(f.Elements)<<elementsShift)
 	}
@@ -51,6 +94,7 @@ type storedLayout struct {
 	fields []stream.Field // those that are neither derived nor arrays
 	arrays []stream.Field
 	taken  []stream.Field // those of both whose operations the reading plan computes too
+	quoted []string       // the paths of the numeric strings that the reading plan takes too
 	inputs int
 	rest   *state.Reader // what follows the fields
 }
@@ -66,12 +110,12 @@ func (p Opened) readLayout(source int, link []byte) (l storedLayout, err error) 
 	if d == nil {
 		d = &shape.Description{Shape: shape.WithArrays(p.Shape(source), false)}
 		d.Inputs = d.Inputs[:p.undescribedInputs()]
+		d.Wide = false
 	}
 	l = storedLayout{Description: d, inputs: len(d.Inputs), rest: state.NewReader(layout)}
 	r := l.rest
 	for i := range r.Count() {
-		f := stream.Field{Path: r.String(), Name: r.String(), Doc: r.String(), Units: r.String(), Description: r.String()}
-		input := r.Uint()
+		f, input := readField(r)
 		if elements := input >> elementsShift; elements > 0 {
 			if elements > uint64(stream.AllElements) || int(uint32(input)) != len(d.Inputs)+len(l.arrays) {
 				r.Fail()
@@ -92,11 +136,20 @@ func (p Opened) readLayout(source int, link []byte) (l storedLayout, err error) 
 		case f.Input == l.inputs:
 			l.inputs++
 		}
-		if i < d.Derived {
+		if f.Doc == placeOfNumbers || i < d.Derived && f.Doc != placeOfQuoted {
 			continue
 		}
-		if l.fields = append(l.fields, f); len(p.Operations) > 0 && (d.Selection == s.identity.Fields || s.mayTake(f.Path)) {
+		l.fields = append(l.fields, f)
+		isSelected := d.Selection == s.identity.Fields || s.mayTake(f.Path)
+		if f.Path == stream.CountField && !s.selects(f.Path) { // A name may clash under the same selection.
+			isSelected = TakesCount(p.Plan, s)
+		}
+		switch {
+		case len(p.Operations) == 0 || !isSelected:
+		case f.Doc != placeOfQuoted:
 			l.taken = append(l.taken, s.rename(f))
+		case TakesQuoted(p.Plan, s) && !s.lists(f.Path):
+			l.quoted = append(l.quoted, f.Path)
 		}
 	}
 	return l, l.rest.Err()
@@ -106,6 +159,7 @@ func (p Opened) readLayout(source int, link []byte) (l storedLayout, err error) 
 func (p Opened) Shape(source int) shape.Shape {
 	s := p.Sources[source]
 	own := shape.Shape{Kinds: p.Kinds, Rests: tellsApart(p.Kinds), Derived: len(s.fields), Selection: s.identity.Fields, MinSample: p.Spec.MinSample}
+	own.Wide = TakesQuoted(p.Plan, s) || TakesCount(p.Plan, s)
 	if p.Carries {
 		own.MaxGap = p.MaxGap
 	}
@@ -116,7 +170,7 @@ func (p Opened) Shape(source int) shape.Shape {
 }
 
 // Translate matches the accumulators of a source's snapshot with those of this process. link is its first link,
-// and fields are those of the layout that has restored it.
+// and fields are those of the layout that has restored it, followed by its quoted ones.
 func (p Opened) Translate(source int, link []byte, fields []stream.Field) (*shape.Translation, error) {
 	stored, err := p.readLayout(source, link)
 	if err != nil {
@@ -165,7 +219,10 @@ func (l *Layout) Restore(link []byte) (inputs []int, err error) {
 	if err := l.Remember(stored.taken); err != nil {
 		return nil, err
 	}
-	t := plan.translate(l.index, stored, l.Fields)
+	for _, path := range stored.quoted {
+		l.AddQuoted(path)
+	}
+	t := plan.translate(l.index, stored, slices.Concat(l.Fields, l.Quoted))
 	for i, in := range t.Inputs {
 		if inputs = append(inputs, -1); len(in.To) > 0 {
 			inputs[i] = in.To[0].Input

@@ -38,6 +38,9 @@ type Shape struct {
 	Selection uint32           // identifies which fields are taken
 	MinSample int              // with fewer values than this, the first one is kept
 	MaxGap    int64            // with which counters and gauges drop samples, ns
+	// Wide says that numeric strings or a field called count may be selected without being listed, which releases up
+	// to 0.9.0 did not do.
+	Wide bool
 
 	arrays bool // each group state is followed by its arrays, whose elements have Kinds too
 }
@@ -65,6 +68,7 @@ type Accumulator struct {
 type Inherited struct {
 	Lacks  []Accumulator // that have not seen all of its records
 	MaxGap int64         // the largest with which it has dropped samples, if that is more than the plan's; else 0
+	Narrow bool          // the plan is Wide, but a release that was not has fed the pane
 }
 
 // With returns what a window of two panes has inherited.
@@ -75,16 +79,20 @@ func (a Inherited) With(b Inherited) Inherited {
 		}
 	}
 	a.MaxGap = max(a.MaxGap, b.MaxGap)
+	a.Narrow = a.Narrow || b.Narrow
 	return a
 }
 
 // IsZero reports whether the pane is as if this version alone had fed it.
-func (a Inherited) IsZero() bool { return len(a.Lacks) == 0 && a.MaxGap == 0 }
+func (a Inherited) IsZero() bool { return len(a.Lacks) == 0 && a.MaxGap == 0 && !a.Narrow }
 
 // Description is stored with a snapshot.
 type Description struct {
 	Shape
 	Panes map[int64]Inherited // by start; only those that are not zero
+	// Marks says in which inputs each group state has only numeric strings. Package windows encodes it. It is stored only
+	// if the shape is Wide.
+	Marks []byte
 }
 
 // A description follows the layout in the first link of a snapshot, where releases that know none do not look:
@@ -93,6 +101,9 @@ type Description struct {
 //
 // A layout alone never ends with a byte that has the tag. The two versions differ only in Shape.arrays, so that releases
 // which know no arrays refuse just the snapshots that have them.
+//
+// A Wide shape has a supplement between the layout and the description, which earlier releases take for the end of the
+// layout and ignore. It has the starts of the Narrow panes, the Marks, its length in 4 bytes, and the tag.
 const (
 	tag               = 0x80
 	version           = 1
@@ -105,6 +116,9 @@ var ErrLater = errors.New("the snapshot was written by a later release")
 
 // AppendTo appends the description to a layout.
 func (d Description) AppendTo(layout []byte) []byte {
+	if d.Wide {
+		layout = d.appendSupplement(layout)
+	}
 	w := state.Writer{Bytes: slices.Clip(layout)}
 	w.Count(len(d.Inputs))
 	for _, in := range d.Inputs {
@@ -135,6 +149,39 @@ func (d Description) AppendTo(layout []byte) []byte {
 	return append(link, tag|version)
 }
 
+func (d Description) appendSupplement(layout []byte) []byte {
+	narrow := slices.DeleteFunc(slices.Sorted(maps.Keys(d.Panes)), func(start int64) bool { return !d.Panes[start].Narrow })
+	w := state.Writer{Bytes: slices.Clip(layout)}
+	w.Count(len(narrow))
+	for _, start := range narrow {
+		w.Int(start)
+	}
+	b := append(w.Bytes, d.Marks...)
+	b = binary.BigEndian.AppendUint32(b, uint32(len(b)-len(layout)))
+	return append(b, tag)
+}
+
+// cutSupplement reads the supplement at the end of a layout, if there is one, and returns the layout without it.
+func (d *Description) cutSupplement(layout []byte) ([]byte, error) {
+	end := len(layout) - trailer
+	if end < 0 || layout[len(layout)-1] != tag {
+		return layout, nil
+	}
+	size := int64(binary.BigEndian.Uint32(layout[end:]))
+	if size > int64(end) {
+		return nil, ErrLater
+	}
+	from := end - int(size)
+	r := state.NewReader(layout[from:end])
+	for range r.Count() {
+		start := r.Int()
+		d.Panes[start] = d.Panes[start].With(Inherited{Narrow: true})
+	}
+	d.Wide = true
+	d.Marks = r.Bytes(r.Left())
+	return layout[:from], r.Err()
+}
+
 func writeKinds(w *state.Writer, kinds []functions.Kind) {
 	w.Count(len(kinds))
 	for _, k := range kinds {
@@ -162,7 +209,8 @@ func Split(link []byte) (layout []byte, d *Description, err error) {
 		return nil, nil, ErrLater
 	}
 	d.arrays = hasArrays
-	return link[:from], d, nil
+	layout, err = d.cutSupplement(link[:from])
+	return layout, d, err
 }
 
 func readDescription(r *state.Reader) *Description {

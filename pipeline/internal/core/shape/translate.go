@@ -35,6 +35,9 @@ type Arrays struct {
 // ArraysOf returns nil if the group states of the snapshot have no arrays.
 func ArraysOf(t *Translation) *Arrays { return t.arrays }
 
+// MarksOf returns the Marks of the snapshot's description.
+func MarksOf(t *Translation) []byte { return t.from.Marks }
+
 // Stored is an input of a snapshot.
 type Stored struct {
 	Kinds []functions.Kind
@@ -162,5 +165,6 @@ func (t *Translation) Inherits(start int64) (is Inherited) {
 	if gap := max(was.MaxGap, t.from.MaxGap); t.own.MaxGap > 0 && gap > t.own.MaxGap {
 		is.MaxGap = gap
 	}
+	is.Narrow = t.own.Wide && (was.Narrow || !t.from.Wide)
 	return is
 }

@@ -33,7 +33,7 @@ func (p Partition) Compare(q Partition) int {
 // records that were aborted or compacted, are nowhere. They count for Next only.
 //
 // The memory of a batch belongs to the client, which may fill it again with the next poll. Only
-// Fields and the originals of dead letters are kept for longer.
+// Fields, Quoted and the originals of dead letters are kept for longer.
 type Batch struct {
 	Partition Partition
 	Offsets   []int64     // offset of each row
@@ -48,6 +48,9 @@ type Batch struct {
 	Texts     [][][]byte  // [slot][row]: the columns of form Text and Key; nil is missing
 	Arena     []byte      // what Texts point into where they do not point into the records
 	Fields    []Field     // fields whose operations are computed; their Slot is in Numbers
+	// Quoted has the fields that have had numeric strings, with the slots of the columns that hold only those. A field
+	// that has had real numbers too is also in Fields, with the same Input.
+	Quoted []Field
 	// Record gives the original of a row, for a dead letter. It is opaque here.
 	Record func(row int) any
 	// Key, if it is not nil, gives the key of the record at an offset, for the warning about late records.

@@ -61,6 +61,13 @@ const Outer = "$record."
 // InKey begins the path of a field of the record's key.
 const InKey = "$key."
 
+// A field called CountField is selected like any other, except in a record that also has WindowSizeField. Such a record
+// is one of aggrun's own results, whose count is no measurement.
+const (
+	CountField      = "count"
+	WindowSizeField = "window_size"
+)
+
 // IsKeyField reports whether a path leads into the record's key, and not into its value.
 func IsKeyField(path string) bool { return strings.HasPrefix(path, InKey) }
 
@@ -91,6 +98,8 @@ type Column struct {
 	Optional bool
 	// Booleans lets an Optional column of numbers take booleans too, as 0 and 1.
 	Booleans bool
+	// Quoted makes an Optional column take only the strings that hold a number, such as "21.5", in place of numbers.
+	Quoted bool
 	// Array is nil unless the column belongs to a Field with Elements. Its Path then ends in Every.
 	Array *ArrayRules
 	// Missing is nil unless source.missing applies to the column.

@@ -173,6 +173,8 @@ type Emission struct {
 	Shard string
 	// Fields lists, for each source, the fields whose operations are computed.
 	Fields [][]stream.Field
+	// Quoted lists, for each source, the fields that have had numeric strings.
+	Quoted [][]stream.Field
 	// Carry is the series state: the last sample of each series, which one window hands to the next. It is nil if the
 	// plan needs none. Emit moves it on to the window after the last one that it lists.
 	Carry *carry.Table
@@ -276,6 +278,8 @@ func (s *Store) listWindow(partitions []*Panes, e Emission, end int64) {
 		}
 	}
 
+	s.emitter.inheritance.markNarrow(s.plan, e)
+
 	first := len(s.emitter.results)
 	end = min(end, s.emitter.cutoffTime) // a partial result covers only the time so far (see EmitOpen)
 	if e.Carry != nil {                  // the window also reads the series state, and moves it on
@@ -308,6 +312,7 @@ func (em *emitter) addResult(r *stream.Result, fields [][]stream.Field, shares [
 		r.Count += em.tables.count(sh.state)
 		positions = max(positions, em.tables.arrays.positionsOf(sh.state))
 	}
+	r.Warnings |= em.inheritance.warnings
 	em.listedElements += positions * len(em.readers)
 	em.results = append(em.results, *r)
 	em.origins = append(em.origins, resultOrigin{

@@ -55,7 +55,9 @@ func (em *emitter) compute(r *stream.Result, origin *resultOrigin) {
 
 	firstList := len(em.fields)
 	for source, fields := range origin.fields {
-		em.fields = append(em.fields, em.operations(shares, source, fields))
+		values := em.operations(shares, source, fields)
+		em.blankQuoted(values, shares, source, fields)
+		em.fields = append(em.fields, values)
 	}
 	r.Fields = slices.Clip(em.fields[firstList:])
 

@@ -22,7 +22,8 @@
 //
 // A group state keeps up to 16 records as they are (few.go). With more, it folds them into accumulators, one for each
 // input and kind of statistic. The arrays that a spec selects with [:] or [*] have states of their own beside
-// these (arrays.go). A state has no pointers, and refers to its group and its contents by number (tables.go).
+// these (arrays.go). Numeric strings are folded like numbers, and count only beside a real number (quoted.go).
+// A state has no pointers, and refers to its group and its contents by number (tables.go).
 //
 // The result of a window and group is computed from its shares: the states of that group in all panes of the window,
 // in all partitions of the shard. A shard is the partitions that one worker aggregates together. Each state is fed in

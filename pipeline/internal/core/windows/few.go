@@ -102,8 +102,11 @@ func (s *Store) putBlock(gs *groupState) {
 // it could. It cannot if the records would no longer be few, or if a row has a string, which would have to be copied.
 //
 // If it returns false, the state has accumulators, and the caller has to fold the rows and add them to its count.
-// prog has evaluated the batch b.
+// In either case, its marks are up to date (see quoted.go). prog has evaluated the batch b.
 func (s *Store) tryKeepFew(gs *groupState, prog *program, b *stream.Batch, rows Selection, from, to int) bool {
+	if len(prog.quoted) > 0 {
+		s.updateMarks(gs, prog, rows, from, to)
+	}
 	if gs.isFolded() {
 		return false
 	}

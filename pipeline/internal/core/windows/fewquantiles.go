@@ -96,10 +96,17 @@ func (s *Store) noteKept(gs *groupState, prog *program, added fewRecords) {
 			samples += added.countPresent(input, input+1)
 		}
 	}
+	width := added.width
+	for i := range prog.quoted {
+		if input := prog.quoted[i].input; input < added.width && s.tables.marks.has(gs, input) {
+			samples -= added.countPresent(input, input+1)
+			width--
+		}
+	}
 	s.tables.blocks.addSamples(gs.contents, samples)
 	s.Samples += int64(samples)
 
-	mostlyMissing := 2*s.tables.blocks.samples(gs.contents) < int(gs.fewCount)*added.width
+	mostlyMissing := 2*s.tables.blocks.samples(gs.contents) < int(gs.fewCount)*width
 	if mostlyMissing && gs.fewCount > maxFewRecords {
 		s.foldFew(gs, prog)
 	}

@@ -135,16 +135,17 @@ func (s *Store) fold(ranges []groupRows, prog *program, b *stream.Batch, rows Se
 		}
 	}
 
-	// Then come the fields that have joined at run time, whose columns are in the batch itself.
+	// Then come the fields that have joined at run time, each of which may be followed by its rests.
 	ownInputs := len(s.plan.Inputs)
-	for i := range b.Fields {
-		field := &b.Fields[i]
-		if field.Input < ownInputs || field.Elements != stream.NoElements { // own inputs and arrays were handled above
+	hasRests := s.plan.Rests(ownInputs) > 0
+	for input := ownInputs; input < len(prog.columns); input++ {
+		holdsRests := hasRests && (input-ownInputs)%2 == 1
+		if holdsRests || prog.columns[input] == nil {
 			continue
 		}
-		f.gather(field.Input, b.Numbers[field.Slot], rows)
-		if field.Rests > 0 { // the index of the column with its rests, or 0 if it has none
-			f.gatherRests(b.Numbers[field.Rests], rows)
+		f.gather(input, prog.columns[input], rows)
+		if hasRests && input+1 < len(prog.columns) {
+			f.gatherRests(prog.columns[input+1], rows)
 		}
 		s.foldNumbers(ranges, times, maxGathered)
 	}
@@ -226,7 +227,10 @@ func (s *Store) foldNumbers(ranges []groupRows, times []int64, threshold int) {
 				in := &r.folded.inputs[column.input]
 				keptBefore := in.someKept()
 				in.add(groupTimes, values, rests, starts, minSample)
-				s.Samples += int64(in.keptPerValue)*int64(len(values)) + in.someKept() - keptBefore
+				kept := int64(in.keptPerValue)*int64(len(values)) + in.someKept() - keptBefore
+				if kept != 0 && !s.tables.marks.has(r.state, column.input) {
+					s.Samples += kept
+				}
 			}
 		}
 		from = r.end

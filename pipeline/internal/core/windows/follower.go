@@ -81,6 +81,8 @@ type trackedInput struct {
 	// isRead is true if a function of the spec reads the accumulator, and not only window.empty. hasRate is true if rate does.
 	isRead, hasRate bool
 
+	// takesQuoted is true while the present group has a real number in the input, so that its numeric strings count.
+	takesQuoted bool
 	// total adds up the series of the present group.
 	total functions.Total
 	// last is the sample of the present series that should enter the carry. Its time is None if there is none. state is
@@ -178,6 +180,7 @@ func (f *follower) beginWindow(start, end, thinnedWith int64) {
 	f.lastBadTime = stream.None
 	f.nextStart = f.plan.FirstEnd(start) // the end of the window's first pane
 	for i := range f.tracked {
+		f.tracked[i].takesQuoted = false
 		total := &f.tracked[i].total
 		total.Start = start
 		total.End = end
@@ -194,7 +197,9 @@ func (f *follower) beginWindow(start, end, thinnedWith int64) {
 func (f *follower) followGroup(dst []float64, shares []share, known []*carry.Series) {
 	f.warnings = 0
 	for i := range f.tracked {
-		f.tracked[i].total.Reset()
+		t := &f.tracked[i]
+		t.total.Reset()
+		t.takesQuoted = len(f.tables.marks.sets) > 0 && f.tables.hasRealNumber(shares, t.source, t.input)
 	}
 	for len(shares) > 0 || len(known) > 0 {
 		var key string
@@ -294,8 +299,9 @@ func (f *follower) addToTotal(t *trackedInput, inCarry *carry.Series, shares []s
 func (f *follower) gatherSamples(dst *functions.Sequence, t *trackedInput, shares []share) {
 	for _, sh := range shares {
 		isOfSource := t.source == carry.Argument || t.source == int(sh.source)
+		counts := t.takesQuoted || !f.tables.marks.has(sh.state, t.input)
 		// A state has no place for a field that first appeared after its records.
-		if isOfSource && t.input < f.tables.width(sh.state) {
+		if isOfSource && counts && t.input < f.tables.width(sh.state) {
 			f.appendSamples(dst, t, sh.state)
 		}
 	}

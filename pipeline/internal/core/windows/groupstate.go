@@ -31,6 +31,8 @@ type groupState struct {
 	contents int32
 	// arrays says where the arrays of the records are, or is 0 if there are none (see arrayTable).
 	arrays int32
+	// marks says where the marks of inputs without a real number are, or is 0 if there are none (see markTable).
+	marks int32
 }
 
 // accumulatorSet has all accumulators of one group state.

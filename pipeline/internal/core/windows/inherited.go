@@ -19,6 +19,8 @@ type inheritance struct {
 	bySource []shape.Inherited
 	// blanks says which values of the window's results have to be left blank.
 	blanks *planner.Blanks
+	// warnings has those that all results of the window get for its inheritance.
+	warnings stream.Warnings
 }
 
 // add takes in what one pane of the window has inherited. source is the position of the source of its partition.
@@ -32,6 +34,16 @@ func (inh *inheritance) add(plan planner.Opened, source int, pn *pane) {
 	// With unites the lists of accumulators that have missed records, and takes the larger max_gap.
 	inh.bySource[source] = inh.bySource[source].With(*pn.inherited)
 	inh.blanks = plan.Blanks(inh.bySource)
+}
+
+// markNarrow gives the window a warning if a release up to 0.9.0 has fed one of its panes, and the source has since shown
+// values which that release left out.
+func (inh *inheritance) markNarrow(plan planner.Opened, e Emission) {
+	for source, inherited := range inh.bySource {
+		if inherited.Narrow && planner.SelectsMore(plan.Plan, plan.Sources[source], e.Fields[source], e.Quoted[source]) {
+			inh.warnings = stream.WindowsMixed
+		}
+	}
 }
 
 // maxGap returns the largest max_gap, in ns, with which an earlier version has dropped samples of counters and gauges
@@ -75,7 +87,7 @@ func (em *emitter) blankIncomplete(r *stream.Result, origin *resultOrigin) {
 // Describe returns the description that is stored with a snapshot of a partition. It says which accumulators the group
 // states have, and what each pane has inherited, so that this is still known after the next restart.
 func (s *Store) Describe(p *Panes) shape.Description {
-	d := shape.Description{Shape: s.plan.Shape(p.Source), Panes: map[int64]shape.Inherited{}}
+	d := shape.Description{Shape: s.plan.Shape(p.Source), Panes: map[int64]shape.Inherited{}, Marks: s.encodeMarks(p)}
 	for _, pn := range p.open {
 		if pn.inherited != nil {
 			d.Panes[pn.start] = *pn.inherited

@@ -29,12 +29,15 @@ func (t *stateTables) samples(gs *groupState) int64 {
 		return n + int64(t.blocks.samples(gs.contents))
 	}
 	for i := range folded.inputs {
-		in := &folded.inputs[i]
-		// keptPerValue is 1 if the input has exact quantiles, and otherwise 0.
-		n += int64(in.keptPerValue)*in.count + in.someKept()
+		if !t.marks.has(gs, i) {
+			n += folded.inputs[i].samples()
+		}
 	}
 	return n
 }
+
+// samples returns how many values the accumulators of an input keep. keptPerValue is 1 if it has exact quantiles.
+func (in *inputState) samples() int64 { return int64(in.keptPerValue)*in.count + in.someKept() }
 
 // eachKeeper calls visit for each accumulator that keeps single values: those of exact quantiles, lists, counters and
 // gauges.

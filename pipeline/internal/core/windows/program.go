@@ -51,6 +51,8 @@ type program struct {
 	// columns has the numbers of all inputs: those in numbers, followed by the fields that have joined. An entry is nil
 	// if the batch has no numbers for that input.
 	columns [][]float64
+	// quoted lists the inputs that have had numeric strings in any batch or snapshot, in ascending order (see quoted.go).
+	quoted []quotedInput
 	// arrays lists the fields with [:] or [*], which are not among the inputs (see arrays.go).
 	arrays []*stream.Field
 	// groups has a column for each name in group_by, and then for each name in series.
@@ -100,7 +102,7 @@ func (s *Store) Evaluate(source int, b *stream.Batch) {
 // evaluate fills all columns of the program for the rows of b.
 func (prog *program) evaluate(b *stream.Batch) {
 	prog.Derive(b)
-	prog.width = prog.widthOf(b)
+	prog.width = max(prog.widthOf(b.Fields), prog.widthOf(b.Quoted))
 	filter := prog.Pass() // 1 for each row in which where is true, or nil if the source has no where
 	prog.passes = prog.withoutDuplicates(filter, b)
 
@@ -119,23 +121,24 @@ func (prog *program) evaluate(b *stream.Batch) {
 		}
 	}
 	prog.listColumns(b)
+	prog.addQuoted(b)
 
 	for part, column := range prog.source.Groups {
 		prog.bindGroupColumn(part, column, b.Partition)
 	}
 }
 
-// widthOf returns the number of inputs that a batch can have values of. A field with rests takes two inputs: its own
+// widthOf returns the number of inputs that it takes to hold some fields. A field with rests takes two inputs: its own
 // and the next. Field.Rests is the index of their column in the batch, or 0 if the field has none.
-func (prog *program) widthOf(b *stream.Batch) int {
+func (prog *program) widthOf(fields []stream.Field) int {
 	width := len(prog.source.Inputs)
-	for i := range b.Fields {
-		if b.Fields[i].Elements != stream.NoElements {
+	for i := range fields {
+		if fields[i].Elements != stream.NoElements {
 			continue
 		}
-		width = max(width, b.Fields[i].Input+1)
-		if b.Fields[i].Rests > 0 {
-			width = max(width, b.Fields[i].Input+2)
+		width = max(width, fields[i].Input+1)
+		if fields[i].Rests > 0 {
+			width = max(width, fields[i].Input+2)
 		}
 	}
 	return width

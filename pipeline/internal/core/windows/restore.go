@@ -34,6 +34,8 @@ type restorer struct {
 	store       *Store
 	translation *shape.Translation
 	reader      *state.Reader
+	// marks has those of the states that are still to be read (see quoted.go).
+	marks *state.Reader
 	// panes is the partition that gets the states.
 	panes *Panes
 	// scratch has an accumulator of each kind that had to be skipped so far (see skipAccumulator).
@@ -61,6 +63,7 @@ func (s *Store) Decode(r *state.Reader, p *Panes, translation *shape.Translation
 		store:       s,
 		translation: translation,
 		reader:      r,
+		marks:       state.NewReader(shape.MarksOf(translation)),
 		panes:       p,
 		scratch:     map[functions.Kind]functions.Accumulator{},
 	}
@@ -135,6 +138,7 @@ func (rs *restorer) readState(pn *pane) {
 	if arrays := shape.ArraysOf(rs.translation); arrays != nil {
 		rs.readArrays(gs, arrays)
 	}
+	rs.readMarks(gs, storedInputs)
 	s.Samples += s.tables.samples(gs) // the values that count against max_samples
 }
 

@@ -122,6 +122,7 @@ func (s *Store) putState(source int, gs *groupState) {
 	s.tables.groups.entries[gs.group].states--
 	s.Samples -= s.tables.samples(gs)
 	s.tables.arrays.release(gs)
+	s.tables.marks.release(gs)
 	if gs.isFolded() {
 		set := s.tables.detachSet(gs)
 		s.putSet(source, set)

@@ -8,6 +8,7 @@ package windows
 //	groupState.contents   ->  if positive, a block of blocks, which has a few records as they are
 //	                          if negative, an entry of sets, which has accumulators
 //	groupState.arrays     ->  if positive, an entry of arrays, which has the fields with [:] or [*]
+//	groupState.marks      ->  if positive, an entry of marks, which says in which fields it has no real number
 //
 // The price is that nothing is freed automatically. Each state has to be given back with Store.putState.
 
@@ -19,6 +20,7 @@ type stateTables struct {
 	sets         []*accumulatorSet
 	freeSetSlots []int32
 	arrays       arrayTable
+	marks        markTable
 }
 
 // isFolded reports whether the state has accumulators, as opposed to keeping its few records as they are.

@@ -32,18 +32,21 @@ type decoder struct {
 	series format.Memo[series]
 	slots  format.Slots // of all columns, except the line's own time as event time
 
-	line  line
-	lines [][]byte // of the body that was split last
-	tags  stream.Object
+	line     line
+	isResult bool     // line has a field that marks a result
+	lines    [][]byte // of the body that was split last
+	tags     stream.Object
 }
 
 // key says what becomes of a tag or field with some key.
 type key struct {
-	name   string
-	plain  *path  // of that name; nil if no column wants it
-	inTags *path  // tags.NAME
-	joins  bool   // a number there needs a new column
-	hash   uint64 // of the name, if a column has stream.FieldNames
+	name        string
+	plain       *path  // of that name; nil if no column wants it
+	inTags      *path  // tags.NAME
+	joins       bool   // a number there needs a new column
+	joinsQuoted bool   // a numeric string there needs one
+	marksResult bool   // only aggrun's own results have it, and Request.SkipsCountOfResults is set
+	hash        uint64 // of the name, if a column has stream.FieldNames
 }
 
 // maxKeys limits the cache of keys: a producer may write ids as keys.
@@ -140,6 +143,9 @@ func (d *decoder) storeLine(row int, b *stream.Batch) error {
 			return err
 		}
 	}
+	if d.isResult {
+		d.blankCount(row, b)
+	}
 	err := d.storeTags(&at)
 	b.Arena = out.Arena
 	return err
@@ -165,6 +171,7 @@ func (d *decoder) match() (news format.NewFields) {
 	for _, p := range d.all {
 		p.found = none
 	}
+	d.isResult = false
 	for i := range d.line.entries {
 		e := &d.line.entries[i]
 		k := d.keyAt(i, e.key)
@@ -177,6 +184,14 @@ func (d *decoder) match() (news format.NewFields) {
 		if k.joins && d.isNumber(e) {
 			news = append(news, k.name)
 		}
+		isField := i >= d.line.tags
+		if isField && k.joinsQuoted && isQuoted(e) {
+			news = append(news, format.QuotedPrefix+k.name)
+		}
+		d.isResult = d.isResult || isField && k.marksResult
+	}
+	if d.isResult {
+		news = format.WithoutCount(news)
 	}
 	if d.measurement != nil {
 		d.measurement.found = inMeasurement
@@ -216,9 +231,13 @@ func (d *decoder) keyOf(name []byte) *key {
 	}
 	k := &key{name: string(name)}
 	k.plain, k.inTags = d.paths[k.name], d.paths[allTags+"."+k.name]
-	if open := d.request.Open; open != nil && !strings.HasPrefix(k.name, "$") && (k.plain == nil || !k.plain.joined) {
-		k.joins, _ = open(k.name, false)
+	if open := d.request.Open; open != nil && !strings.HasPrefix(k.name, "$") {
+		isOpen, _ := open(k.name, false)
+		k.joins = isOpen && (k.plain == nil || !k.plain.joined)
+		// A name that is not UTF-8 would make its line bad, which a string must not.
+		k.joinsQuoted = isOpen && d.request.OpenQuoted != nil && utf8.Valid(name) && d.request.OpenQuoted(k.name)
 	}
+	k.marksResult = d.request.SkipsCountOfResults && k.name == stream.WindowSizeField
 	if d.fieldNames != nil {
 		k.hash = hashOfName(name)
 	}

@@ -83,7 +83,7 @@ func (d *decoder) fieldAt(s *series, n int, text []byte, i int) (k *key, value i
 
 func (d *decoder) storeField(k *key, e *entry, row int, b *stream.Batch) bool {
 	switch p := k.plain; {
-	case k.joins && d.isNumber(e):
+	case k.joins && d.isNumber(e), k.joinsQuoted && isQuoted(e), k.marksResult:
 		return false
 	case p == nil:
 	case p.numbers && e.kind == lineprotocol.Float:
@@ -93,6 +93,7 @@ func (d *decoder) storeField(k *key, e *entry, row int, b *stream.Batch) bool {
 	case p.joined && !d.isNumber(e): // it is told of with the whole line
 		return false
 	default:
+		p.found = d.line.tags // The value is a field, and no tag.
 		return d.storeAlone(p, e, row, b)
 	}
 	return true

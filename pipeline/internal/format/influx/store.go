@@ -12,16 +12,18 @@ import (
 )
 
 // This file stores the values of a line in columns. The forms take them as they take those of plain JSON:
-// a string that holds a number counts as one, unless the column is optional.
+// a string that holds a number counts as one, unless the column is optional. Such a field has further
+// columns for its numeric strings, which take no tags.
 
 // path is a name that columns read.
 type path struct {
 	columns  []format.Dest
-	optional []bool // by column
-	joined   bool   // one of them is
-	numbers  bool   // there is one column, and its form is Number
-	arrays   []int  // the slots of columns that have all elements: no line has an array
-	ignored  uint   // how often optional columns have ignored a value that could be aggregated
+	optional []bool        // by column
+	joined   bool          // one of them is
+	numbers  bool          // there is one column, and its form is Number
+	quoted   []format.Dest // the columns that take only numeric strings
+	arrays   []int         // the slots of columns that have all elements: no line has an array
+	ignored  uint          // how often optional columns have ignored a value that could be aggregated
 
 	found int // in the current line: the index of an entry, none, inMeasurement or inTime
 }
@@ -29,11 +31,13 @@ type path struct {
 func (p *path) add(c stream.Column) {
 	if stream.HasEvery(c.Path) && !c.Optional {
 		p.arrays = append(p.arrays, c.Slot)
+	} else if c.Quoted {
+		p.quoted = append(p.quoted, format.DestOf(c))
 	} else {
 		p.columns = append(p.columns, format.DestOf(c))
 		p.optional, p.joined = append(p.optional, c.Optional), p.joined || c.Optional
 	}
-	p.numbers = len(p.columns) == 1 && p.columns[0].Form == stream.Number && p.arrays == nil
+	p.numbers = len(p.columns) == 1 && p.columns[0].Form == stream.Number && p.arrays == nil && p.quoted == nil
 }
 
 // store stores what a line has at a path. If it has nothing there, e is zero.
@@ -45,6 +49,15 @@ func (d *decoder) store(at *format.Cursor, p *path, e *entry) error {
 	}
 	for _, slot := range p.arrays {
 		at.Out.Texts[slot][at.Row] = nil
+	}
+	if p.quoted != nil {
+		v := format.Value{Class: format.ClassNull}
+		if e.kind == lineprotocol.String && p.found >= d.line.tags && isQuoted(e) {
+			v = e.valueIn(stream.Number)
+		}
+		if err := at.Store(p.quoted, &v); err != nil {
+			return err
+		}
 	}
 	for i := range p.columns {
 		c, v := &p.columns[i], format.Value{Class: format.ClassNull}
@@ -90,6 +103,20 @@ var wants = map[stream.Form]string{
 // isNumber reports whether an optional column takes a value.
 func (d *decoder) isNumber(e *entry) bool {
 	return e.kind != lineprotocol.String && (e.kind != lineprotocol.Bool || d.request.Booleans)
+}
+
+// isQuoted reports whether a value is a string that holds a number.
+func isQuoted(e *entry) bool {
+	return e.kind == lineprotocol.String && format.KindOfString(e.text) == stream.LeafQuoted
+}
+
+// blankCount removes count from the optional columns of a row, which is one of aggrun's own results.
+func (d *decoder) blankCount(row int, b *stream.Batch) {
+	for _, c := range d.request.Columns {
+		if c.Optional && c.Path == stream.CountField {
+			b.Numbers[c.Slot][row] = math.NaN()
+		}
+	}
 }
 
 // valueIn returns the value for a column of some form.

@@ -27,6 +27,7 @@ type Decoder struct {
 	around   bool                                                 // Request.Around
 	bare     bareRule
 	rows     rows
+	results  resultRule
 }
 
 // field says where the value at a path goes.
@@ -41,9 +42,12 @@ type field struct {
 	booleans bool   // optional columns take booleans too
 	ignored  uint   // how often they have ignored a value that could be aggregated
 
-	every   []elements   // the columns of its elements
-	members scan.Members // reads all its entries
+	quoted  []format.Dest // the columns that take only numeric strings
+	every   []elements    // the columns of its elements
+	members scan.Members  // reads all its entries
 
+	// convertsQuoted is set while the elements of an array are read in which numeric strings count.
+	convertsQuoted bool
 	// encoded is the string that the record has here, while unwrap reads the object in it. Otherwise it is nil.
 	encoded []byte
 }
@@ -72,7 +76,7 @@ func newDecoder(r format.Request) (*Decoder, error) {
 	around := scan.Envelope{Within: within, Outer: map[int]bool{}, Absent: map[int]bool{}}
 	declared, undeclared := map[string]int{}, map[string]int{} // indexes in paths, by name
 	joined := map[string]bool{}
-	arrays := openArrays{opens: r.OpenArray, joined: map[arrayColumn]bool{}}
+	arrays := openArrays{opens: r.OpenArray, takesQuoted: r.OpenQuoted != nil, joined: map[arrayColumn]bool{}}
 	for _, w := range want {
 		if !stream.InValue(w.Path) {
 			continue
@@ -97,23 +101,36 @@ func newDecoder(r format.Request) (*Decoder, error) {
 			f.number, f.every = -1, append(f.every, arrays.add(w, name))
 			continue
 		}
+		if w.Optional && name == stream.CountField {
+			d.results.slots = append(d.results.slots, w.Slot)
+		}
+		if w.Optional && open != nil {
+			f.inner, _ = open(name, true)
+		}
+		if w.Quoted {
+			f.number = -1
+			f.quoted = append(f.quoted, format.DestOf(w))
+			continue
+		}
 		f.booleans = r.Booleans
 		f.columns = append(f.columns, format.DestOf(w))
 		f.optional, f.joined = append(f.optional, w.Optional), f.joined || w.Optional
 		if joined[name] = joined[name] || w.Optional; w.Optional && open != nil {
-			f.inner, _ = open(name, true)
 			f.asArray = arrays.takes(name, f.inner && strings.Contains(name, "."))
 		}
 		f.numbers = w.Form == stream.Number && (f.numbers || len(f.columns) == 1)
-		if f.number = -1; len(f.columns)+len(f.every) == 1 && w.Form == stream.Number {
+		if f.number = -1; len(f.columns)+len(f.every)+len(f.quoted) == 1 && w.Form == stream.Number {
 			f.number = w.Slot
 		}
+	}
+	if r.SkipsCountOfResults {
+		paths = d.results.findWindowSize(paths, declared)
 	}
 	if open == nil {
 		d.scanner = around.New(paths, nil)
 		return d, nil
 	}
-	around.Wider = scan.Wider{Booleans: r.Booleans, Array: arrays.isNew}
+	around.Wider = scan.Wider{Booleans: r.Booleans, Array: arrays.isNew, Quoted: quotedNews(r)}
 	d.scanner = around.New(paths, func(path string, inner bool) (number, inside bool) {
 		number, inside = open(path, inner)
 		return number && !joined[path] && stream.CanJoin(path), inside
@@ -172,7 +189,12 @@ func (d *Decoder) record(t *format.Cursor, body []byte) error {
 			return d.unwrap(t, body, base, values)
 		}
 	}
-	if news := d.scanner.News(); len(news) > 0 {
+	news := d.scanner.News()
+	isResult := d.results.isResult(values)
+	if isResult {
+		news = format.WithoutCount(news)
+	}
+	if len(news) > 0 {
 		return format.NewFields(slices.Clone(news))
 	}
 	for i := range d.fields {
@@ -180,6 +202,14 @@ func (d *Decoder) record(t *format.Cursor, body []byte) error {
 		if f.number >= 0 && v.Kind <= scan.Number && (!v.Inner || f.inner) {
 			t.Numbers[f.number][t.Row] = v.Number
 			continue
+		}
+		if f.quoted != nil {
+			if err := storeQuoted(t, f, v, body); err != nil {
+				return err
+			}
+			if len(f.columns)+len(f.every) == 0 {
+				continue
+			}
 		}
 		if storeUsual(t, f, v, body) {
 			continue
@@ -193,6 +223,9 @@ func (d *Decoder) record(t *format.Cursor, body []byte) error {
 		for i := range f.every {
 			d.noteIgnoredElements(f, &f.every[i], v, body, t.Row)
 		}
+	}
+	if isResult {
+		d.results.blankCount(t)
 	}
 	return nil
 }
@@ -244,6 +277,9 @@ func store(t *format.Cursor, f *field, found *scan.Value, body []byte) error {
 	read := valueOf(t, found, body)
 	for i := range f.columns {
 		v, c := read, &f.columns[i]
+		if f.convertsQuoted && v.Class == format.ClassText {
+			v = format.NumberIn(v)
+		}
 		switch {
 		case c.Form == stream.Entries:
 			if err := f.entries(t, c, found, body); err != nil {

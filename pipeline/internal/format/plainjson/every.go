@@ -17,6 +17,7 @@ import (
 // An optional column belongs to an array that a glob has selected, and never makes a record bad by the type of a value.
 // It joins with the first array in which some element is a number or null, so that a list of tags gets no results. What
 // counts in a record must not depend on earlier records, so the column also passes over all other arrays once it has joined.
+// For the same reason, numeric strings count just in those arrays that also have a real number, as [1, "2"] does.
 
 // elements says how a column of all elements is read.
 type elements struct {
@@ -26,6 +27,12 @@ type elements struct {
 
 	// These say whether an optional column reads the array at a key of the record, and the one in an object.
 	atKey, inObject bool
+	// takesQuoted says that an optional column takes the numeric strings of an array that has a real number.
+	takesQuoted bool
+	// hadNumber says that the array of the latest record has a real number that is none of the sentinels, which
+	// source.missing declares.
+	hadNumber bool
+	sentinels []float64
 
 	// These describe the array of the latest record. Only warnings depend on them.
 	hadNumberOrNull bool
@@ -36,6 +43,8 @@ type elements struct {
 type openArrays struct {
 	opens  func(path string, inner bool, e stream.Elementwise) bool // Request.OpenArray
 	joined map[arrayColumn]bool
+
+	takesQuoted bool // as in elements
 }
 
 type arrayColumn struct {
@@ -48,9 +57,13 @@ func (o openArrays) add(c stream.Column, array string) elements {
 	_, inner, _ := strings.Cut(c.Path, stream.Every)
 	e := elements{Elements: format.ElementsOf(c), scanner: scan.NewForElements(inner)}
 	e.field = field{columns: e.OfOne(), optional: []bool{c.Optional}, booleans: c.Booleans, inner: true}
+	if c.Missing != nil {
+		e.sentinels = c.Missing.Numbers
+	}
 	if c.Optional {
 		way := format.RulesOf(&e.Elements).Elements
 		o.joined[arrayColumn{array, way}] = true
+		e.takesQuoted = o.takesQuoted
 		e.atKey = o.opens == nil || o.opens(array, false, way)
 		e.inObject = o.opens == nil || o.opens(array, true, way)
 	}
@@ -91,6 +104,10 @@ func every(t *format.Cursor, e *elements, found *scan.Value, body []byte) error 
 		return &format.FieldError{Path: e.Path, Err: errObject}
 	default:
 		hasNumberOrNull, err := e.appendAll(t, body, found.Start)
+		if err == nil && e.takesQuoted && e.hadNumber && e.ignored == format.QuotedNumber {
+			t.Out.Arena = t.Out.Arena[:from]
+			err = e.appendWithQuoted(t, body, found.Start)
+		}
 		if err != nil {
 			return err
 		}
@@ -102,13 +119,26 @@ func every(t *format.Cursor, e *elements, found *scan.Value, body []byte) error 
 	return t.EndElements(&e.Elements, from)
 }
 
+// appendWithQuoted is appendAll for an array whose numeric strings count.
+func (e *elements) appendWithQuoted(t *format.Cursor, body []byte, start int) error {
+	e.field.convertsQuoted = true
+	_, err := e.appendAll(t, body, start)
+	e.field.convertsQuoted = false
+	e.ignored = format.NoValue
+	return err
+}
+
 // appendAll appends the elements of the array that begins at a byte of body to the arena.
 func (e *elements) appendAll(t *format.Cursor, body []byte, start int) (hasNumberOrNull bool, err error) {
 	one := t.OfElement()
 	position := -1
+	e.hadNumber = false
 	err = e.scanner.Elements(body, start, func(v *scan.Value) error {
 		position++
 		hasNumberOrNull = hasNumberOrNull || v.Kind <= scan.Number || v.Kind == scan.Boolean && e.field.booleans
+		if !e.hadNumber && v.Kind != scan.Missing && v.Kind <= scan.Number {
+			e.hadNumber = !slices.Contains(e.sentinels, v.Number)
+		}
 		if v.Kind <= scan.Number && e.Form == stream.Number { // Nearly all elements take this short way.
 			t.Out.Arena = stream.AppendElementNumber(t.Out.Arena, v.Number)
 			return nil

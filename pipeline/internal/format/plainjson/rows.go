@@ -51,6 +51,8 @@ func (r *rows) prepare(req format.Request) error {
 	}
 	inner := format.Request{Columns: levels[last], Open: req.Open, OpenArray: req.OpenArray, Booleans: req.Booleans}
 	inner.Mistyped = req.Mistyped
+	inner.OpenQuoted = req.OpenQuoted
+	inner.SkipsCountOfResults = req.SkipsCountOfResults
 	if req.Ignored != nil {
 		inner.Ignored = func([]byte) { req.Ignored(only(r.within, r.body, []int{r.current})) }
 	}

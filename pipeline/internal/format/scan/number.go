@@ -57,16 +57,35 @@ func (s *Scanner) noNumber(w *want, end int, wrong string) {
 // Missing. ok is false for any other text.
 func ParseNumber(text []byte) (v Value, ok bool) {
 	text = bytes.TrimSpace(text)
-	if nonfinite.IsWord(text) {
-		return missing, true
+	if !isDecimal(text) {
+		return missing, nonfinite.IsWord(text)
 	}
-	for _, c := range text {
-		if c-'0' >= 10 && c != '.' && c != '-' && c != '+' && c|0x20 != 'e' {
-			return missing, false
-		}
+	if readPlain(&v, text, 0) == len(text) {
+		return v, true
 	}
 	ok = v.parse(text)
 	return v, ok
+}
+
+// isDecimal reports whether a text has the form of a decimal number. It keeps dates, addresses and hexadecimal ids away
+// from strconv, whose errors are slow.
+func isDecimal(text []byte) bool {
+	var hasDigit, hasPoint, hasExponent bool
+	for i, c := range text {
+		switch {
+		case c-'0' < 10:
+			hasDigit = true
+		case c == '.' && !hasPoint && !hasExponent:
+			hasPoint = true
+		case c|0x20 == 'e' && hasDigit && !hasExponent:
+			hasExponent = true
+			hasDigit = false
+		case (c == '-' || c == '+') && (i == 0 || text[i-1]|0x20 == 'e'):
+		default:
+			return false
+		}
+	}
+	return hasDigit
 }
 
 // plain reads the number that begins at b[at] if it has at most 19 digits and no exponent.

@@ -37,7 +37,7 @@ func (s *Scanner) predicted(shape []member, first bool) (n int) {
 
 // scalar reads the value that begins at b[at] for w. It returns where the value ends, or 0 if it is an unusual one.
 func (s *Scanner) scalar(w *want, b []byte, at int) (end int) {
-	if w.nest || w.news != "" {
+	if w.nest || w.news != "" && b[at] != '"' {
 		return 0
 	}
 	switch b[at] {
@@ -46,8 +46,12 @@ func (s *Scanner) scalar(w *want, b []byte, at int) (end int) {
 		if quote == len(b) || b[quote] != '"' {
 			return 0
 		}
+		if w.quotedNews != "" && holdsNumber(b[at+1:quote], escaped) {
+			return 0
+		}
 		if w.at != nowhere {
 			s.values[w.at].setText(at+1, quote, escaped)
+			s.values[w.at].Inner = w.inner
 		}
 		return quote + 1
 	case 'n':

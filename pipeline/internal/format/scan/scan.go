@@ -14,7 +14,9 @@
 package scan
 
 import (
+	"bytes"
 	"fmt"
+	"unicode/utf8"
 
 	"github.com/aggrun/aggrun/internal/nonfinite"
 )
@@ -22,7 +24,7 @@ import (
 // Value is what a record has at a path.
 type Value struct {
 	Kind       Kind
-	Inner      bool    // of all but Missing and Text: it is inside an object or array, so the record itself has no such key
+	Inner      bool    // of all but Missing: it is inside an object or array, so the record itself has no such key
 	Escaped    bool    // of Text: it has escapes, which Unescape replaces
 	Start, End int     // of Text, Integer, Long and Number: where it is in the record; of Nest: where it begins
 	Integer    int64   // of Integer; 0 or 1 of Boolean; of Long: what Number loses of up to 64 bits
@@ -95,6 +97,9 @@ type Wider struct {
 	// Array reports whether News lists the array at a path, with [*] after that path. It does so only if an element is
 	// a number or null. The arguments are those of Open. nil: it lists none.
 	Array func(path string, inner bool) bool
+	// Quoted returns what News lists if a string at a path holds a number, or "". The arguments are those of Open. It may
+	// be nil.
+	Quoted func(path string, inner bool) string
 }
 
 // New is like the function New.
@@ -144,10 +149,13 @@ func (s *Scanner) askAbout(inner, w *want, key string) bool {
 	if array {
 		inner.arrayNews = w.prefix + key + "[*]"
 	}
+	if s.wider.Quoted != nil {
+		inner.quotedNews = s.wider.Quoted(w.prefix+key, w != s.base)
+	}
 	if inside {
 		inner.asks, inner.nest, inner.prefix = true, true, w.prefix+key+"."
 	}
-	return number || array || inside
+	return number || array || inside || inner.quotedNews != ""
 }
 
 // Scan reads a record, which must be an object. The values are valid until the next
@@ -248,10 +256,30 @@ func (s *Scanner) textValue(w *want) {
 	start, end, escaped := s.text()
 	if w.at != nowhere {
 		s.values[w.at].setText(start, end, escaped)
+		s.values[w.at].Inner = w.inner
 	}
 	if w.leads {
 		s.found.setText(start, end, escaped)
 	}
+	if w.quotedNews != "" && s.err == nil && holdsNumber(s.b[start:end], escaped) {
+		s.news = append(s.news, w.quotedNews)
+	}
+}
+
+// holdsNumber reports whether the text between the quotes of a string is a finite number.
+func holdsNumber(text []byte, escaped bool) bool {
+	if len(text) == 0 || text[0] > '9' && text[0] != '\\' && text[0] < utf8.RuneSelf {
+		return false // Most strings begin with a letter.
+	}
+	if escaped {
+		var room [64]byte
+		text = Unescape(room[:0], text)
+	}
+	if !isDecimal(bytes.TrimSpace(text)) {
+		return false
+	}
+	_, ok := ParseNumber(text) // The number may be too large for a double.
+	return ok
 }
 
 // setText sets v to the text between two places of the record.

@@ -9,19 +9,20 @@ import (
 // want says what to read of a value: the value itself, some values in it, or
 // nothing.
 type want struct {
-	at        int              // index in the values, or nowhere
-	inner     bool             // it is inside another value, so the record itself has no such key
-	nest      bool             // something in it is read
-	news      string           // the path that News lists if the value is a number
-	arrayNews string           // and the one that it lists if the value is an array of numbers
-	asks      bool             // open is asked about its keys
-	prefix    string           // of their paths
-	others    map[string]*want // keys that no path names, if asks
-	fields    map[string]*want
-	items     []item   // in order
-	shape     []member // of the objects read here, in order
-	count     int64    // the last record that had it
-	leads     bool     // paths begin here, or in a value inside it
+	at         int              // index in the values, or nowhere
+	inner      bool             // it is inside another value, so the record itself has no such key
+	nest       bool             // something in it is read
+	news       string           // the path that News lists if the value is a number
+	arrayNews  string           // and the one that it lists if the value is an array of numbers
+	quotedNews string           // and the one that it lists if the value is a string that holds a number
+	asks       bool             // open is asked about its keys
+	prefix     string           // of their paths
+	others     map[string]*want // keys that no path names, if asks
+	fields     map[string]*want
+	items      []item   // in order
+	shape      []member // of the objects read here, in order
+	count      int64    // the last record that had it
+	leads      bool     // paths begin here, or in a value inside it
 }
 
 // item is an element of an array.

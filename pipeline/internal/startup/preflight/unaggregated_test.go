@@ -89,8 +89,8 @@ func TestSelectionIsLogged(t *testing.T) {
 		want   []string
 	}{
 		{world.Record(`{"name":"x","type":"int"},{"name":"count","type":"int"},` + az), []string{
-			`level=INFO msg="Aggregating 1 field of 1 topic: x." pipeline=p fields=[x]`,
-			`level=WARN msg="The numbers in fields count, az.angle are not aggregated." pipeline=p code=numbers-not-aggregated source=source fields="[count az.angle]" write="` + "`fields: ['*', count, 'az.*']` in the source\"",
+			`level=INFO msg="Aggregating 2 fields of 1 topic: x, count." pipeline=p fields="[x count]"`,
+			`level=WARN msg="The numbers in field az.angle are not aggregated." pipeline=p code=numbers-not-aggregated source=source fields=[az.angle] write="` + "`fields: ['*', 'az.*']` in the source\"",
 		}},
 		{world.Record(az), []string{
 			`level=WARN msg="No field is aggregated in topic mount,`, `code=nothing-aggregated topics=[mount]`, `fields=[az.angle] write="` + "`fields: ['*', 'az.*']` in the source\"",

@@ -139,7 +139,7 @@ func (m *Membership) restoreLayouts(positions []checkpoint.Position) error {
 			continue
 		}
 		var err error
-		_, snapshot.Fields, err = records.RestoreLayout(m.Serde, pos.Topic, snapshot.Layout)
+		snapshot.Fields, snapshot.Quoted, err = records.RestoreLayout(m.Serde, pos.Topic, snapshot.Layout)
 		if err != nil {
 			return err
 		}
@@ -167,8 +167,8 @@ func (m *Membership) logUnusedSnapshots(positions []*checkpoint.Position) {
 			"The records of the open windows are read again from partition %d of topic %s, because their snapshot %s",
 			pos.ID, pos.Topic, words.Stop(reason)).
 			On(pos.Topic).In(fmt.Sprint("partition ", pos.ID)).With("topic", pos.Topic, "partition", pos.ID)
-		if pos.Takeover != nil || reason == checkpoint.NotChecked {
-			f.Severity = finding.Note // Another version of the spec has made the snapshot, so this is to be expected.
+		if pos.Takeover != nil || reason == checkpoint.NotChecked || reason == checkpoint.BegunNarrow {
+			f.Severity = finding.Note // Another version of the spec or of aggrun has made the snapshot, so this is to be expected.
 		}
 		found = append(found, f)
 	}
