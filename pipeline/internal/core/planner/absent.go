@@ -26,6 +26,7 @@ type Absence struct {
 	// column of a table, a derived field or in an array.
 	Mistaken bool
 	IsKey    bool // it identifies groups, series, duplicates or the rows of a table
+	IsRead   bool // an expression reads it
 	Optional bool // as in ReadField
 
 	source      *Source
@@ -56,7 +57,7 @@ func (p Opened) Absences(schemas func(source int) []Schema) (all []Absence) {
 				Source: source, Path: n.path, Similar: similar, SimilarIfUnseen: similarIfUnseen,
 				Mistaken: hasHint || n.form == stream.Time || isInMissing,
 				IsKey:    s.isKeyPlace(n.at), Optional: use.Optional, source: s, use: n, at: p.Spec.ErrorAt(n.at, n.offset, ""),
-				meansPi: p.meansPi(s, n.name), isInMissing: isInMissing,
+				IsRead: n.read.Name != "", meansPi: p.meansPi(s, n.name), isInMissing: isInMissing,
 			})
 		}
 	}

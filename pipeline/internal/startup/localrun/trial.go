@@ -114,6 +114,7 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 	for _, name := range slices.Sorted(maps.Keys(o.Sinks)) {
 		o.Symptoms = append(o.Symptoms, o.Sinks[name].smallSampleNotes(plan, name)...)
 	}
+	o.Symptoms = append(o.Symptoms, becameStrings(plan, batches)...)
 	converted := conversions.New(plan)
 	for i := range batches {
 		o.Symptoms = append(o.Symptoms, planner.Open(plan).CheckDismissed(&batches[i])...)

@@ -17,7 +17,7 @@ import (
 
 // This file decides how much it matters that recent records lack a field. Many fields are optional or rare, or belong to one
 // of several kinds of records, so that alone is only a note. It is a warning if something else speaks against the name,
-// above all that the records have a similar one.
+// above all that the records have a similar one, or that an expression reads it and the larger sample of aggrun plan lacks it.
 
 // mayBeRare ends the note about a field that is merely absent.
 const mayBeRare = "That is normal for an optional or rare field, but otherwise check the name."

@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format/formats"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -52,8 +53,12 @@ func isBad(ctx context.Context, decoder *records.Decoder, rec *kgo.Record) bool 
 func (c *check) warnOfJSONFields(ctx context.Context) {
 	c.warnOfTextParts(ctx)
 	c.addRareSamples()
+	// A worker sees only a few records. The sample of aggrun plan is large enough to expect what an expression reads.
+	hasLargeSample := c.Sample > 0 && !c.Reload
+	expectsKey := c.expectsKey(ctx)
+	isExpected := func(a planner.Absence) bool { return hasLargeSample && a.IsRead && !a.Optional || expectsKey(a) }
 	if err := errors.Join(c.plan.CheckFields(bySource(c.samples)), c.plan.CheckNames(bySource(c.samples))); err != nil {
-		c.reportMisfits("Recent records", err, c.samples, c.expectsKey(ctx), c.wasInEarlierRecord)
+		c.reportMisfits("Recent records", err, c.samples, isExpected, c.wasInEarlierRecord)
 	}
 }
 

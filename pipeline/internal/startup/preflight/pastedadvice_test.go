@@ -84,7 +84,7 @@ const east, west = `{"h":0.27}`, `{"h":6.033185307179586}` // West is -0.25.
 func TestPlanSaysHowToWritePi(t *testing.T) {
 	f := newFollower(t, jsonOf(east, west))
 	got := program.Planned(f.World, fmt.Sprintf(headings, "out", "pi"), finding.FieldNotSeen)
-	if !strings.HasPrefix(got, "note: ") { // The field may be rare, and then the spec has to pass plan --strict.
+	if !strings.HasPrefix(got, "warning: ") {
 		t.Errorf("got %q", got)
 	}
 	similar := newFollower(t, jsonOf(`{"h":1,"Pi":2}`))
@@ -149,15 +149,15 @@ func TestConversionSaysThatItRenamesResults(t *testing.T) {
 	wantInSink(w, "out-tel-9", `"count":1,"sum_v_number":1}`)
 }
 
-func TestConversionOfAPartialFieldSaysThatItRenamesResults(t *testing.T) {
+func TestNumericStringsBesideNumbersNeedNoAdvice(t *testing.T) {
 	const layout = "pipelines: {t: {source: {topics: mount, format: json, %s}, window: 1s, operations: sum, sink: {topic: out, format: json}}}"
 	f := newFollower(t, jsonOf(`{"v":1}`, `{"v":"2"}`))
 	got := program.Planned(f.World, fmt.Sprintf(layout, ""), finding.NumbersNotAggregated)
-	if !strings.Contains(got, "That renames results such as sum_v to sum_v_number.") {
+	if got != "" {
 		t.Errorf("the advice is: %s", got)
 	}
-	program.MustRun(f.World, fmt.Sprintf(layout, strings.Join(settingsIn(t, got), ", ")))
-	wantInSink(f.World, "out", `"count":2,"sum_v_number":3}`)
+	program.MustRun(f.World, fmt.Sprintf(layout, ""))
+	wantInSink(f.World, "out", `"count":2,"sum_v":3}`)
 }
 
 func TestInitOfAPatternAndOfAnAxis(t *testing.T) {
