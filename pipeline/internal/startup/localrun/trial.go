@@ -111,6 +111,7 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 		return nil, err
 	}
 	o.Symptoms = slices.Concat(ancient, engine.FinalSymptoms(w))
+	o.Symptoms = append(o.Symptoms, becameStrings(plan, batches)...)
 	converted := conversions.New(plan)
 	for i := range batches {
 		o.Symptoms = append(o.Symptoms, planner.Open(plan).CheckDismissed(&batches[i])...)
