@@ -31,13 +31,13 @@ MARCH = int(datetime.datetime(2024, 3, 1, tzinfo=datetime.UTC).timestamp())
 class Pipeline:
     """A source of two partitions, a spec, and the workers that run it."""
 
-    def __init__(self, name: str, settings: str, retention_days: int) -> None:
+    def __init__(self, name: str, settings: str, retention_days: int, selection: str = "") -> None:
         self.name = harness.unique(f"snapshots-{name}")
         self.state = f"aggrun-state.aggrun.{self.name}"
         self.spec = WORK / f"{name}.yaml"
         self.log = WORK / f"{name}.log"
         self.spec.write_text(
-            f"pipelines:\n  {self.name}: {{source: {{topics: [{self.name}], format: json, time: {{field: at, unit: s}}}},\n"
+            f"pipelines:\n  {self.name}: {{source: {{topics: [{self.name}], format: json, time: {{field: at, unit: s}}{selection}}},\n"
             f"    sink: {{topic: {self.name}-out, format: json, config: {{retention.ms: '-1'}}}}, min_sample_size: 1, idle: 'off', {settings}}}\n"
         )
         harness.create_topics([self.name], 2, {"retention.ms": str(retention_days * DAY * 1000)})
@@ -126,16 +126,21 @@ def lost() -> str:
 
 
 def releases() -> str:
-    take_turns(sets_limit=False)
-    return take_turns(sets_limit=True)
+    take_turns(sets_limit=False, lists_fields=True)
+    take_turns(sets_limit=True, lists_fields=False)
+    return take_turns(sets_limit=True, lists_fields=True)
 
 
-def take_turns(sets_limit: bool) -> str:
-    """Releases with different defaults of max_groups use each other's snapshots here only if the spec sets that limit."""
+def take_turns(sets_limit: bool, lists_fields: bool) -> str:
+    """Releases with different defaults of max_groups use each other's snapshots here only if the spec sets that limit.
+
+    Unless the spec lists its fields, older releases leave out numeric strings, so this one reads their records again.
+    """
+    selection = ", fields: [kwh, volt]" if lists_fields else ""
     limit = f", max_groups: {MAX_GROUPS}" if sets_limit else ""
     same_limit = sets_limit or OLD_MAX_GROUPS == MAX_GROUPS
     old = os.environ["OLD"]
-    with Pipeline("releases", "group_by: meter, operations: [sum], max_replay: 20000, window: 8760h" + limit, 3650) as p:
+    with Pipeline("releases", "group_by: meter, operations: [sum], max_replay: 20000, window: 8760h" + limit, 3650, selection) as p:
         records, old_has_snapshots = [], False
         for turn, program in enumerate([old, AGGRUN, AGGRUN, old, AGGRUN, AGGRUN, old]):
             some = days(0, 25) if turn == 0 else days(24 + turn, 25 + turn)
@@ -144,7 +149,9 @@ def take_turns(sets_limit: bool) -> str:
             log = p.run(*(["--close-open"] if turn == 6 else []), program=program)
             if turn == 0:
                 old_has_snapshots = p.state in harness.topics()
-            restores = turn > 0 if old_has_snapshots and same_limit else turn in (2, 5)
+            is_upgrade = turn in (1, 4)
+            shares_snapshots = old_has_snapshots and same_limit and (lists_fields or not is_upgrade)
+            restores = turn > 0 if shares_snapshots else turn in (2, 5)
             expect(("restored open windows" in log) == restores, f"restore in turn {turn}")
         expect_month(p, records)
         return f"old, new, new, old, new, new, old in one window, old {'with' if old_has_snapshots else 'without'} snapshots: the sums are exact"
