@@ -19,15 +19,15 @@ const mostOfSmallSample = 2
 // mayDifferByDefaults reports whether Kafka may have another version of a computed result, or none, although the result
 // has not gained a record. storedCount is that of Kafka's version.
 func (s *size) mayDifferByDefaults(c *comparison, storedCount int64) bool {
-	isSmallSample := c.Count <= mostOfSmallSample && s.dependsOnSmallSamples()
-	if c.stored == nil {
+	if c.stored == nil { // Any field may have only one or two values, whatever the count is.
 		isFiltered := s.plan.Spec.Having != "" || s.plan.Spec.Top != nil
-		return isFiltered && isSmallSample
+		return isFiltered && s.dependsOnSmallSamples()
 	}
 
 	// The records of other groups change a rank, and an earlier stage can replace an input without changing the count.
 	isOwnValue := func(field string) bool { return field != auditapi.WarningsField && field != s.plan.RankField() }
 	hasOtherValues := c.Count == storedCount && slices.ContainsFunc(c.inKafka, isOwnValue)
+	isSmallSample := c.Count <= mostOfSmallSample && s.dependsOnSmallSamples()
 	return hasOtherValues && (isSmallSample || !s.dry.HasReplacedInputs(c.Result))
 }
 

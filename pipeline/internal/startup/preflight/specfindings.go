@@ -154,8 +154,9 @@ func ignoredSettings(plan planner.Opened) (found []finding.Finding) {
 				"needs no registry"})
 	}
 	if !bare && p.HasDefaultMinSample() && specfields.IsSet(p, "small_sample") {
-		found = append(found, Ignored(p, "small_sample", "it needs a min_sample_size above 1. To apply it to a single value, write %s.",
-			p.Advise(advice.Set("min_sample_size", 2))))
+		apply := p.Advise(advice.Set("min_sample_size", 2))
+		f := Ignored(p, "small_sample", "it needs a min_sample_size above 1. Remove it, or to apply it to a single value, write %s.", apply)
+		found = append(found, f.Advising(apply))
 	}
 	for _, m := range all {
 		if m.when && specfields.IsSet(p, m.path) {
