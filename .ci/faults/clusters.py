@@ -180,7 +180,7 @@ def grant_old_permissions(spec: Path, *flags: str) -> None:
     harness.until("the ACLs to apply", lambda: set(ADMIN.describe_acls(every).result()) == set(bindings))
 
 
-def play_defaults(name: str, settings: dict[str, str]) -> None:
+def play_defaults(name: str) -> None:
     meters = Meters(name, 300)
     updates = {"every": "1s", "revise": "1d"}
     spec = meters.spec(updates=updates)
@@ -226,7 +226,7 @@ def defaults() -> None:
     together = {name: value for settings in UNUSUAL.values() for name, value in settings.items()}
     for name, settings in (UNUSUAL | {"together": together}).items():
         with broker_defaults(settings):
-            play_defaults(name, settings)
+            play_defaults(name)
 
 
 def replicas() -> None:

@@ -19,7 +19,7 @@ from harness import ADMIN, PATIENCE, WORK, Object, expect
 
 OPTIONS = harness.options(["history", "sources", "backfill", "discovered", "existing"])
 DAY = 86_400
-LAST_MONTH = (int(time.time()) // DAY - 30) * DAY
+LAST_MONTH = (int(time.time()) - 30 * DAY - DAY // 2) // 60 * 60  # Sinks round this age up to 31 days.
 MINUTES = 5  # Each source has one record for each of these minutes.
 EVERYTHING = ("--from", "earliest", "--to", "latest")
 

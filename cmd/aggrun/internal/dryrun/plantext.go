@@ -128,7 +128,7 @@ func made(sink spec.Sink) string {
 	if !sink.Create {
 		return "not created, so the topics must already exist"
 	}
-	replication := "the broker's default replication"
+	replication := "the replication of the sources or the broker"
 	if sink.Replication > 0 {
 		replication = fmt.Sprintf("replication %d", sink.Replication)
 	}

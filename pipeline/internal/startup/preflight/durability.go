@@ -86,6 +86,8 @@ func (c *check) ageOfUnwritten(sources Topics, first map[stream.Partition][]int6
 	}
 	oldest := oldestSet(times)
 	switch {
+	case c.Backfill && c.BackfillFrom.After(time.Unix(0, stream.Seventies)): // Older records may follow the first ones.
+		return time.Since(*c.BackfillFrom)
 	case c.Backfill:
 		oldest = readFrom(spec.Start{Kind: spec.StartTime, Time: *c.BackfillFrom}, oldest)
 	case c.report.First: // A topic that is added later is read from its beginning.

@@ -115,6 +115,17 @@ func TestSinkOfBackfillKeepsItsResults(t *testing.T) {
 	})
 }
 
+func TestSinkOfBackfillKeepsHistoryThatWasImportedLater(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.NewBare(t, "in")
+		putAged(w, "in", make([]time.Duration, 100)...)
+		putAged(w, "in", lastMonth-time.Hour)
+		request := kafka.BackfillRequest{Mode: backfill.Elsewhere, From: time.Now().Add(-lastMonth), To: time.Now().Add(-world.Day)}
+		program.WantBackfill(w, minuteSums("in", "sink: other, start: latest"), request, 1, 0)
+		wantKept(w, "other", 1)
+	})
+}
+
 func TestSinksOfDiscoveredTopicsFollowTheirOwnSources(t *testing.T) {
 	world.InVirtualTime(t, func(t *testing.T) {
 		w := world.NewBare(t, "in-a")

@@ -31,16 +31,20 @@ func SinkTemplatesToTry(ctx context.Context, brokers Cluster, p spec.Pipeline, d
 	if err != nil {
 		return nil, err
 	}
-	replications := []int{p.Sink.Replication}
-	if p.Sink.Replication < 1 && d.replicas > max(defaults.Replicas, 1) {
-		replications = []int{d.replicas, p.Sink.Replication}
+	var replications []int
+	if p.Sink.Replication < 1 {
+		for replicas := d.replicas; replicas > max(defaults.Replicas, 1); replicas-- {
+			replications = append(replications, replicas)
+		}
 	}
+	replications = append(replications, p.Sink.Replication)
 	usual := defaults.Value[cluster.RetentionMS]
 	likeSources := NewSinkConfig(p, usual, d)
+	forHistory := NewSinkConfig(p, usual, Durability{usual: d.usual, history: d.history})
 	forWindow := NewSinkConfig(p, usual, Durability{usual: d.usual})
 	var configs []map[string]string
 	for _, lifted := range []map[string]string{LiftedLimits(p.Sink, defaults.Value), nil} {
-		for _, base := range []map[string]string{likeSources, forWindow, p.Sink.Config} {
+		for _, base := range []map[string]string{likeSources, forHistory, forWindow, p.Sink.Config} {
 			config := map[string]string{}
 			maps.Copy(config, base)
 			maps.Copy(config, lifted)

@@ -73,7 +73,7 @@ func (p *Pipeline) refuseExpiring(results []stream.Result) error {
 		}
 		errs = append(errs, stream.Stopf("topic %s keeps records for only %s (retention.ms), so the broker would delete "+
 			"results such as those of %s as soon as they are written. To keep them, run `%s` and try again. To accept "+
-			"the loss, set retention.ms in sink.config", topic, words.Duration(stored.(time.Duration)),
+			"the loss, set retention.ms in sink.config, which does not change the topic", topic, words.Duration(stored.(time.Duration)),
 			cluster.Moment(oldest[topic]), p.Commands.AlterTopic(topic, cluster.RetentionMS+"=-1")))
 	}
 	return errors.Join(errs...)
