@@ -149,7 +149,7 @@ def take_turns(sets_limit: bool, lists_fields: bool) -> str:
             log = p.run(*(["--close-open"] if turn == 6 else []), program=program)
             if turn == 0:
                 old_has_snapshots = p.state in harness.topics()
-            is_upgrade = turn in (1, 4)
+            is_upgrade = turn == 1  # The older release reads too few records in turn 3 to replace the snapshot.
             shares_snapshots = old_has_snapshots and same_limit and (lists_fields or not is_upgrade)
             restores = turn > 0 if shares_snapshots else turn in (2, 5)
             expect(("restored open windows" in log) == restores, f"restore in turn {turn}")

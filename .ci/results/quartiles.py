@@ -75,8 +75,7 @@ def send(topic: str, partitions: int, records: list[Object]) -> None:
 
 def write_spec(topic: str, name: str, **settings: object) -> Path:
     sink = {"topic": name, "config": harness.FOR_EVER}
-    source = {"topics": topic, "time": "time", "fields": list(FIELDS)}  # Under the default selection, an upgrade would replay.
-    pipeline = {"source": source, "group_by": "device", "operations": list(SEVEN), "idle": "off", "sink": sink}
+    pipeline = {"source": {"topics": topic, "time": "time"}, "group_by": "device", "operations": list(SEVEN), "idle": "off", "sink": sink}
     return harness.write_spec(name, {name: pipeline | settings})
 
 

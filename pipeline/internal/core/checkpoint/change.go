@@ -224,8 +224,8 @@ type Lacks struct {
 	Unchecked        bool
 	UncheckedThrough int64
 
-	// Narrow says that a release up to 0.9.0 has begun some of the windows, and may have left out values that this one
-	// selects (see shape.Shape.Wide). It is independent of the other fields too.
+	// Narrow says that a release up to 0.9.0 has begun some of the windows, and may have left out numeric strings that this
+	// one selects (see shape.Shape.Wide). It is independent of the other fields too.
 	Narrow bool
 }
 

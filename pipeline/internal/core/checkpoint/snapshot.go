@@ -219,10 +219,14 @@ func (r Rules) loadSnapshots(
 	}
 	var pointers []state.Pointer
 	replayImpossible := false
+	withoutSnapshots := map[string]int64{} // how many records each shard would have to read again
 	for _, p := range asked {
 		commit := committed[p]
-		stored, _ := DecodeCheckpoint(commit.Metadata, commit.Offset) // After an error, it points to no snapshot.
+		stored, err := DecodeCheckpoint(commit.Metadata, commit.Offset) // After an error, it points to no snapshot.
 		ref, readable := r.readableSnapshot(p, &stored, o.KeepOpen)
+		if err == nil && !commit.ofEarlierTopic() {
+			withoutSnapshots[r.Shard(p)] += commit.Offset - stored.Replay
+		}
 		switch {
 		case ref.IsZero() || ref.Offset > commit.Offset || commit.ofEarlierTopic():
 			// There is no snapshot, or it holds records that are not committed, or those of a topic that was deleted.
@@ -257,15 +261,17 @@ func (r Rules) loadSnapshots(
 			continue
 		}
 		links := found[wanted.Pointer]
-		s.usable[p], s.unusable[p] = r.checkLoadedSnapshot(p, wanted.SnapshotRef, links, committed[p], bounds[p])
+		replayAllowed := r.AnyReplay || withoutSnapshots[r.Shard(p)] <= r.MaxReplay // as in checkReplay
+		s.usable[p], s.unusable[p] = r.checkLoadedSnapshot(p, wanted.SnapshotRef, links, committed[p], bounds[p], replayAllowed)
 	}
 	return s, nil
 }
 
 // checkLoadedSnapshot makes a snapshot of the links that were loaded for a partition. If the partition is not to
-// continue from it, the result is nil and the reason.
+// continue from it, the result is nil and the reason. replayAllowed says that max_replay lets the whole shard do without
+// its snapshots.
 func (r Rules) checkLoadedSnapshot(
-	p stream.Partition, ref SnapshotRef, links [][]byte, commit Committed, b Bounds,
+	p stream.Partition, ref SnapshotRef, links [][]byte, commit Committed, b Bounds, replayAllowed bool,
 ) (s *Snapshot, whyNot string) {
 	if len(links) != 2 {
 		return nil, "is damaged, or no longer in the state topic"
@@ -284,9 +290,8 @@ func (r Rules) checkLoadedSnapshot(
 	if err != nil {
 		return nil, "cannot be used: " + err.Error()
 	}
-	// A replay gives all results a value, so it is preferred to a snapshot that lacks some. AnyReplay lifts max_replay.
+	// A replay gives all results a value, so it is preferred to a snapshot that lacks some.
 	recordsAreThere := stored.Replay >= b.Start
-	replayAllowed := r.AnyReplay || commit.Offset-stored.Replay <= r.MaxReplay
 	if s.lacks.Results != nil && recordsAreThere && replayAllowed {
 		return nil, "lacks the results that this version has added"
 	}

@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -152,4 +154,39 @@ func TestWindowsThatAnEarlierSelectionHasBegun(t *testing.T) {
 			t.Errorf("%s: got %v with the warnings %q, want a sum of 4 with %q", fields, r.results, r.warnings, want)
 		}
 	}
+}
+
+// Each partition could be replayed within max_replay, but the limit is for both together.
+func TestUpgradeKeepsSnapshotsThatMaxReplayNeeds(t *testing.T) {
+	r := newRig(t, longPlan(t, "window: 1d, operations: sum, max_replay: 15"))
+	round := [][]quotedRecord{slices.Repeat([]quotedRecord{{at: epoch}, {partition: 1, at: epoch}}, 10)}
+	r.applyQuoted(round, func(q quotedRecord) string { return fmt.Sprintf(`{"at":%d,"v":1}`, q.at/1e6) }, rand.New(rand.NewPCG(1, 1)), false)
+	r.narrow = true
+	r.retains = true
+	r.must(r.restart(false))
+	if pos := r.located[0]; pos.Snapshot == nil {
+		t.Errorf("the snapshot is not used: %q", pos.NoSnapshot)
+	}
+}
+
+// The records of the open window are gone, so each edit has to continue from the snapshot.
+func TestEditsBesideUnlistedValues(t *testing.T) {
+	f := func(before, after *planner.Plan, fields string, want stream.Warnings) {
+		t.Helper()
+		rng := rand.New(rand.NewPCG(1, 1))
+		round := [][]quotedRecord{{{at: epoch}, {partition: 1, at: epoch}}}
+		text := func(q quotedRecord) string { return fmt.Sprintf(`{"at":%d,"v":1,%s}`, q.at/1e6, fields) }
+		r := newRig(t, before)
+		r.applyQuoted(round, text, rng, false)
+		r.plan = after
+		r.must(r.restart(false))
+		r.applyQuoted(round, text, rng, false)
+		r.finish()
+		if len(r.results) != 1 || r.results[0]["sum_v"] != 4.0 || r.warnings != want {
+			t.Errorf("%s: got %v with the warnings %q, want a sum of 4 with %q", fields, r.results, r.warnings, want)
+		}
+	}
+	const sum = "window: 1d, operations: sum"
+	f(longPlan(t, sum+", aggregates: {sum_count: sum(count)}"), longPlan(t, sum), `"count":1`, stream.WindowsMixed)
+	f(longPlan(t, sum), longPlan(t, "derive: {id: v * 2};"+sum), `"id":"7"`, stream.ValuesMissing)
 }

@@ -156,19 +156,18 @@ func TakesCount(p *Plan, s *Source) bool {
 	if len(p.Operations) == 0 || !isReached || s.selects(path) || s.excludes(path) {
 		return false
 	}
-	name := s.rename(stream.Field{Path: path}).Name
-	_, isDerived := s.find(name)
+	_, isDerived := s.find(path)
 	mayShareSink := len(p.Spec.Sources) > 1 && !strings.Contains(p.Spec.Sink.Topic, stream.Placeholder)
-	if isDerived || mayShareSink {
+	if isDerived || mayShareSink || s.lists(stream.Outer+path) {
 		return false
 	}
 	for from, to := range s.Spec.Map {
-		if from != path && to == name {
+		if from == path || to == path { // Another field may have the name that count would get.
 			return false
 		}
 	}
 	taken := p.takenWithAggregates()
-	return !slices.ContainsFunc(p.Operations, func(op functions.Function) bool { return taken[stream.OutputName(op.Name, name)] != "" })
+	return !slices.ContainsFunc(p.Operations, func(op functions.Function) bool { return taken[stream.OutputName(op.Name, path)] != "" })
 }
 
 // TakesQuoted reports whether a source aggregates numeric strings in fields that it does not list. OTLP has strings

@@ -194,7 +194,8 @@ func (p Opened) lacksIn(source int, link []byte, starts []int64) (lacks checkpoi
 	inherited := make([]shape.Inherited, len(p.Sources))
 	for _, start := range starts {
 		inherited[source] = t.Inherits(start)
-		lacks.Narrow = lacks.Narrow || inherited[source].Narrow
+		// Few schemas have a field called count, so that alone is not worth a replay of every open month.
+		lacks.Narrow = lacks.Narrow || inherited[source].Narrow && TakesQuoted(p.Plan, p.Sources[source])
 		blanks := p.Blanks(inherited)
 		if blanks.lacksCheck(source) {
 			lacks.Unchecked = true

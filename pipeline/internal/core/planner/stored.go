@@ -144,11 +144,12 @@ func (p Opened) readLayout(source int, link []byte) (l storedLayout, err error) 
 		if f.Path == stream.CountField && !s.selects(f.Path) { // A name may clash under the same selection.
 			isSelected = TakesCount(p.Plan, s)
 		}
+		_, isDerived := s.find(f.Path)
 		switch {
 		case len(p.Operations) == 0 || !isSelected:
 		case f.Doc != placeOfQuoted:
 			l.taken = append(l.taken, s.rename(f))
-		case TakesQuoted(p.Plan, s) && !s.lists(f.Path):
+		case TakesQuoted(p.Plan, s) && !s.lists(f.Path) && !isDerived:
 			l.quoted = append(l.quoted, f.Path)
 		}
 	}
@@ -160,6 +161,7 @@ func (p Opened) Shape(source int) shape.Shape {
 	s := p.Sources[source]
 	own := shape.Shape{Kinds: p.Kinds, Rests: tellsApart(p.Kinds), Derived: len(s.fields), Selection: s.identity.Fields, MinSample: p.Spec.StoredMinSample()}
 	own.Wide = TakesQuoted(p.Plan, s) || TakesCount(p.Plan, s)
+	own.WithoutCount = own.Wide && !TakesCount(p.Plan, s)
 	if p.Carries {
 		own.MaxGap = p.MaxGap
 	}

@@ -41,6 +41,8 @@ type Shape struct {
 	// Wide says that numeric strings or a field called count may be selected without being listed, which releases up
 	// to 0.9.0 did not do.
 	Wide bool
+	// WithoutCount says that a Wide shape does not select count in that way, for example because a name would clash.
+	WithoutCount bool
 
 	arrays bool // each group state is followed by its arrays, whose elements have Kinds too
 }
@@ -68,7 +70,7 @@ type Accumulator struct {
 type Inherited struct {
 	Lacks  []Accumulator // that have not seen all of its records
 	MaxGap int64         // the largest with which it has dropped samples, if that is more than the plan's; else 0
-	Narrow bool          // the plan is Wide, but a release that was not has fed the pane
+	Narrow bool          // the plan is Wide, but a version that selected less has fed the pane
 }
 
 // With returns what a window of two panes has inherited.
@@ -103,9 +105,11 @@ type Description struct {
 // which know no arrays refuse just the snapshots that have them.
 //
 // A Wide shape has a supplement between the layout and the description, which earlier releases take for the end of the
-// layout and ignore. It has the starts of the Narrow panes, the Marks, its length in 4 bytes, and the tag.
+// layout and ignore. It has the starts of the Narrow panes, the Marks, its length in 4 bytes, and the tag
+// or tagWithoutCount.
 const (
 	tag               = 0x80
+	tagWithoutCount   = tag | 1
 	version           = 1
 	versionWithArrays = 2
 	trailer           = 5
@@ -158,13 +162,16 @@ func (d Description) appendSupplement(layout []byte) []byte {
 	}
 	b := append(w.Bytes, d.Marks...)
 	b = binary.BigEndian.AppendUint32(b, uint32(len(b)-len(layout)))
+	if d.WithoutCount {
+		return append(b, tagWithoutCount)
+	}
 	return append(b, tag)
 }
 
 // cutSupplement reads the supplement at the end of a layout, if there is one, and returns the layout without it.
 func (d *Description) cutSupplement(layout []byte) ([]byte, error) {
 	end := len(layout) - trailer
-	if end < 0 || layout[len(layout)-1] != tag {
+	if end < 0 || layout[len(layout)-1]&tag == 0 {
 		return layout, nil
 	}
 	size := int64(binary.BigEndian.Uint32(layout[end:]))
@@ -178,6 +185,7 @@ func (d *Description) cutSupplement(layout []byte) ([]byte, error) {
 		d.Panes[start] = d.Panes[start].With(Inherited{Narrow: true})
 	}
 	d.Wide = true
+	d.WithoutCount = layout[len(layout)-1] == tagWithoutCount
 	d.Marks = r.Bytes(r.Left())
 	return layout[:from], r.Err()
 }

@@ -165,6 +165,7 @@ func (t *Translation) Inherits(start int64) (is Inherited) {
 	if gap := max(was.MaxGap, t.from.MaxGap); t.own.MaxGap > 0 && gap > t.own.MaxGap {
 		is.MaxGap = gap
 	}
-	is.Narrow = t.own.Wide && (was.Narrow || !t.from.Wide)
+	gainsCount := t.from.WithoutCount && !t.own.WithoutCount
+	is.Narrow = t.own.Wide && (was.Narrow || !t.from.Wide || gainsCount)
 	return is
 }

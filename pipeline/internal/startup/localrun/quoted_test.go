@@ -68,6 +68,8 @@ func TestUnlistedFields(t *testing.T) {
 	f(json, sum, `{"window_size":1,"count":9,"v":1}`, "[count sum_v] [1 1]")
 	f(json, sum+", aggregates: {sum_count: max(count)}", counts, "[count sum_count] [2 7]")
 	f(json+", map: {v: count}", sum, `{"count":5,"v":1}`, "[count sum_count] [1 1]")
+	f(json+", map: {count: n}", sum, `{"count":5,"n":1}`, "[count sum_n] [1 1]")
+	f(json+", within: d, fields: ['*', '$record.count']", sum, `{"count":5,"d":{"count":1}}`, "[count sum_count] [1 5]")
 	f(influx, sum, "m count=5;m count=7;m window_size=1,count=9", "[count sum_count] [3 12]")
 	f(influx, sum, "m window_size=1,count=9,v=1", "[count sum_v] [1 1]")
 }
