@@ -63,6 +63,100 @@ func TestEndToEndCounterIsRemovedBeforeTheFirstWindow(t *testing.T) {
 	}
 }
 
+// hourlyMeter returns the readings of a meter that begins at 50,000 and gains 2 an hour.
+func (s *auditStage) hourlyMeter(meter string, from, to time.Time) []*kgo.Record {
+	var readings []*kgo.Record
+	for at := from; at.Before(to); at = at.Add(time.Hour) {
+		readings = append(readings, s.event(at, meter, 50_000+2*len(readings)))
+	}
+	return readings
+}
+
+// The log begins at 23:50, so what is left of the day before the first result has no reading of the meter b.
+func TestEndToEndMeterIsNotNewAfterTruncatedLeadIn(t *testing.T) {
+	s := meterStage(t)
+	readings := slices.Concat(
+		s.hourlyMeter("a", december(1, 0).Add(50*time.Minute), december(4, 2)),
+		s.hourlyMeter("b", december(1, 0).Add(30*time.Minute), december(4, 2)))
+	slices.SortFunc(readings, func(a, b *kgo.Record) int { return a.Timestamp.Compare(b.Timestamp) })
+	s.Produce(readings...)
+	s.removeOlderThan(s.Prefix+"in", december(1, 23).Add(50*time.Minute))
+	s.set("source: {topics: MY-in, format: json}", "baseline: zero", "aggregates: {total: increase(x)}")
+	s.work("--complete-from 2025-12-02T00:00:00Z") // Without the flag, all results of so short a log are marked.
+	if got := s.latestTotals("1d"); !slices.Equal(got, []float64{46, 46, 48, 48}) {
+		t.Errorf("the days have %v, want 46 and 48 for each meter", got)
+	}
+	for _, r := range s.resultsOf("1d") {
+		if r.isMarked != r.start.Equal(december(2, 0)) {
+			t.Errorf("got %+v, want a warning on the first day only", r)
+		}
+	}
+}
+
+func october(day int) time.Time { return time.Date(2025, 10, day, 0, 30, 0, 0, time.UTC) }
+
+// monthlyStage returns a stage whose meter has reported until 20 October, and whose log has kept the last week of that.
+// It also returns the later readings, which complete November.
+func monthlyStage(t *testing.T) (s *auditStage, later []*kgo.Record) {
+	s = meterStage(t)
+	s.set("window: 1mo", "aggregates: {total: increase(x)}")
+	readings := s.hourlyMeter("a", october(1), december(4, 0))
+	s.Produce(readings[:19*24]...)
+	s.removeOlderThan(s.Prefix+"in", october(13))
+	return s, readings[19*24:]
+}
+
+func TestEndToEndMeterIsMarkedOnlyWithinReachOfLostRecords(t *testing.T) {
+	for _, c := range []struct {
+		setting, completeFrom string
+		isMarked              bool
+	}{
+		{"max_gap: 2h", "2025-10-14", false},
+		{"max_gap: 20d", "2025-10-14", true}, // A meter that last reported on 12 October has lost a step.
+		{"max_gap: 20d", "2025-10-10", false},
+	} {
+		t.Run(c.setting+" "+c.completeFrom, func(t *testing.T) {
+			s, later := monthlyStage(t)
+			s.set(c.setting)
+			s.work("--complete-from " + c.completeFrom + "T00:00:00Z")
+			s.Produce(later...)
+			s.work("")
+			s.wantNovember(30*48, c.isMarked)
+		})
+	}
+}
+
+// October is never written, so an edit need not stop for the records that it has lost.
+func TestEndToEndMeterIsEditedDuringItsLeadIn(t *testing.T) {
+	for _, edit := range []string{auditedSource("where: x > 0"), "group_by: []"} {
+		t.Run(edit, func(t *testing.T) {
+			s, later := monthlyStage(t)
+			s.set("max_gap: 2h") // With this and the flag, only the edit can bring a warning.
+			s.work("--complete-from 2025-10-14T00:00:00Z")
+			s.Produce(later[:5*24]...)
+			s.work("")
+			s.removeOlderThan(s.Prefix+"in", october(18))
+			s.deploy(edit)
+			s.Produce(later[5*24:]...)
+			s.work("")
+			s.wantNovember(30*48-2, true)
+		})
+	}
+}
+
+// wantNovember checks the only result of a monthlyStage.
+func (s *auditStage) wantNovember(total float64, isMarked bool) {
+	s.T.Helper()
+	if got := s.latestTotals("1mo"); !slices.Equal(got, []float64{total}) {
+		s.T.Errorf("the months have %v, want %v", got, total)
+	}
+	for _, r := range s.resultsOf("1mo") {
+		if r.isMarked != isMarked {
+			s.T.Errorf("got %+v, want isMarked to be %t", r, isMarked)
+		}
+	}
+}
+
 // The truth is a pipeline that reads a complete copy of the source from its first record. The pipeline under test is
 // restarted at random times, of which some are before its first window.
 func TestEndToEndFirstResultsOfSeries(t *testing.T) {

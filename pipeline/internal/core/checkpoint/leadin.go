@@ -43,9 +43,22 @@ func (r Rules) addLeadIn(positions []Position, bounds map[stream.Partition]Bound
 	if err := r.noteRecreated(gaps, bounds, o, log); err != nil {
 		return err
 	}
-	incompleteThrough, err := r.incompleteThrough(gaps, bounds, o, log)
+	lastLost, err := r.lastRemoved(gaps, bounds, o, log)
 	if err != nil {
 		return err
+	}
+	if lastLost < from { // The lead-in has all its records.
+		lastLost = stream.None
+	}
+
+	// A series that is missing from the first window that is read passes for a new one, and counts its whole total. A window
+	// that has lost records must not decide that, so the shard then does without a lead-in.
+	if r.Carry.CountsFirstSamples && lastLost != stream.None {
+		lastUnread := max(lastLost, firstStart-1)
+		for i := range positions {
+			r.warnBefore(&positions[i], stream.StartEstimated, r.firstWithLeadIn(lastUnread))
+		}
+		return nil
 	}
 
 	for i := range positions {
@@ -56,20 +69,29 @@ func (r Rules) addLeadIn(positions []Position, bounds map[stream.Partition]Bound
 		pos.Checkpoint.Sections[SectionCarry] = CarrySection(r.Carry.Mark, state.Pointer{}, stream.None) // It has no samples yet.
 		// Release 0.9.0 knows no lead-in. If it takes over, it writes these windows, which then carry a warning.
 		r.warnBefore(pos, stream.WindowsUncertain, firstStart)
-		r.warnBefore(pos, stream.StartEstimated, r.firstWithLeadIn(incompleteThrough))
+		r.warnBefore(pos, stream.StartEstimated, r.firstWithLeadIn(lastLost))
 	}
 	return nil
 }
 
-// firstWithLeadIn returns the time from which on a window can look back without reaching the windows that end by
-// incompleteThrough. None stays None.
-func (r Rules) firstWithLeadIn(incompleteThrough int64) int64 {
-	if incompleteThrough == stream.None {
+// firstWithLeadIn returns the time from which on a window can begin without looking back to the event time lastLost. None
+// stays None.
+func (r Rules) firstWithLeadIn(lastLost int64) int64 {
+	if lastLost == stream.None {
 		return stream.None
 	}
-	completeFrom := r.EarliestOpenStart(incompleteThrough)
-	afterLookBack := max(r.LastEnd(completeFrom), stream.Plus(completeFrom, r.Carry.LookBack))
-	return min(afterLookBack, stream.Plus(completeFrom, r.Carry.Reach))
+	lastLookingBack := max(r.lastEndOf(lastLost), stream.Plus(lastLost, r.Carry.LookBack))
+	lastReached := stream.Plus(lastLost, r.Carry.Reach)
+	return stream.Plus(min(lastLookingBack, lastReached), 1)
+}
+
+// losesOnlyLeadIn reports whether the commit k, at an offset, has read all records that its log has lost, and has no rows
+// but those of a lead-in. Such a loss is no reason to stop, since it costs no window that would be written. The rest of the
+// lead-in is skipped, and the series start over with a warning.
+func (r Rules) losesOnlyLeadIn(k *Checkpoint, offset int64, b Bounds) bool {
+	isInLeadIn := k.Skipped > k.Closed
+	hasOnlyLeadInRows := k.Largest != stream.None && r.lastEndOf(k.Largest) <= k.Skipped
+	return isInLeadIn && hasOnlyLeadInRows && b.Start <= offset
 }
 
 // WritesAfter returns the time after which the windows end that the pipeline of a checkpoint has yet to write. That is its

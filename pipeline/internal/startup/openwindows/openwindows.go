@@ -229,10 +229,11 @@ func fateText(fate checkpoint.Fate, one bool) (finding.Code, string) {
 func (z size) incomplete() (w windows) {
 	for _, pos := range z.positions {
 		written := int64(stream.None)
+		if k, err := checkpoint.DecodeCheckpoint(pos.Metadata, pos.Offset); err == nil {
+			written = checkpoint.WritesAfter(&k) // The windows of a lead-in are no loss.
+		}
 		if pos.Takeover != nil {
-			written = pos.Takeover.Closed
-		} else if k, err := checkpoint.DecodeCheckpoint(pos.Metadata, pos.Offset); err == nil {
-			written = k.Closed
+			written = max(written, pos.Takeover.Closed)
 		}
 		if spans := z.Spec.Window.Spans; spans != nil && spans.Overlap {
 			written = stream.None // An open span can begin, and lack records, before the end of a written one.
