@@ -26,10 +26,16 @@ func (s *Serde) warnOfRounded(sh *shard, r *stream.Result) {
 	defer s.mu.Unlock()
 	if r.Rounded && !sh.roundsAggregates {
 		sh.roundsAggregates = true
-		f := finding.New(finding.IntegersRounded, "The aggregates of sink topic %s read numbers beyond 2^53. "+
-			"Results are doubles, so integers of that size are rounded.", sh.sink).
-			Do("Subtract a constant first, as in `range(at - 1798135200000000000)`. If the numbers are ids, put them in group_by.")
-		s.Problems.Mention(f.At(s.plan.Spec, "aggregates").On(sh.sink).Keyed("aggregates").With("sink", sh.sink))
+		setting := "aggregates"
+		how := "as in `range(at - 1798135200000000000)`"
+		if len(s.plan.Spec.Aggregates) == 0 {
+			setting = "operations"
+			how = "with derive in the source"
+		}
+		f := finding.New(finding.IntegersRounded, "The %s of sink topic %s read numbers beyond 2^53. "+
+			"Results are doubles, so integers of that size are rounded.", setting, sh.sink).
+			Do("Subtract a constant first, %s. If the numbers are ids, put them in group_by.", how)
+		s.Problems.Mention(f.At(s.plan.Spec, setting).On(sh.sink).Keyed("aggregates").With("sink", sh.sink))
 	}
 	if sh.rounds {
 		return
