@@ -37,10 +37,10 @@ func (s *auditStage) addFields(day int, fields string) {
 }
 
 // deployWaves lets a worker read waves on 2 and 3 December. They come after later records, and so need a long grace.
-// The sum of the fourth elements is infinite.
+// The sum of the fourth elements is huge, but finite, so that no format gives it a warning.
 func (s *auditStage) deployWaves(lines ...string) {
 	s.addFields(2, `"wave":[1,null,7.25,1e308]`)
-	s.addFields(2, `"wave":[2,null,0.5,1e308,null]`)
+	s.addFields(2, `"wave":[2,null,0.5,0,null]`)
 	s.addFields(3, `"wave":[],"other":[null]`)
 	s.deployLate(lines...)
 }
