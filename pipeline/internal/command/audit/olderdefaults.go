@@ -21,7 +21,7 @@ const mostOfSmallSample = 2
 func (s *size) mayDifferByDefaults(c *comparison, storedCount int64) bool {
 	if c.stored == nil { // Any field may have only one or two values, whatever the count is.
 		isFiltered := s.plan.Spec.Having != "" || s.plan.Spec.Top != nil
-		return isFiltered && s.dependsOnSmallSamples()
+		return isFiltered && (s.dependsOnSmallSamples() || s.takesNumericStrings())
 	}
 
 	// The records of other groups change a rank, and an earlier stage can replace an input without changing the count.
@@ -36,6 +36,11 @@ func (s *size) dependsOnSmallSamples() bool {
 	quantiles := strings.Split(s.plan.ExactQuantiles(), ", ")
 	hasDeviation := s.plan.Spec.HasDefaultMinSample() && slices.Contains(s.plan.Spec.Operations, "stdev")
 	return hasDeviation || slices.Contains(quantiles, "q1") || slices.Contains(quantiles, "q3")
+}
+
+// takesNumericStrings reports whether the plan can count strings that earlier releases left out.
+func (s *size) takesNumericStrings() bool {
+	return slices.ContainsFunc(s.plan.Sources, func(source *planner.Source) bool { return planner.TakesQuoted(s.plan.Plan, source) })
 }
 
 // mayBeOfOneValue reports whether a field or an element of a result is a stdev that an earlier release gave for one value.

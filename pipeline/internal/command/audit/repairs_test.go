@@ -63,6 +63,11 @@ func TestAuditAfterAnEdit(t *testing.T) {
 			delete(s.settings, "small_sample")
 			s.advises("--from 2025-12-06 --to 2025-12-07", "6-7 review", "other defaults")
 		},
+		"numeric strings may have kept a result out": func(s *auditStage) {
+			s.deploy("operations: [sum]", "having: sum_x > 30")
+			s.put("in", 0, december(2, 1), `"x":"30"`)
+			s.advises("--from 2025-12-02 --to 2025-12-03", "2-3 review", "other defaults")
+		},
 		"other values from the same records": func(s *auditStage) {
 			s.deploy()
 			s.falsify("1d", `"total":24`, `"total":25`)
