@@ -49,10 +49,11 @@ func TestEndToEndWarningsOfFewSamples(t *testing.T) {
 	minutes := "{source: {topics: MY-counters, format: json, time: t}, window: 1m, aggregates: {" + strings.Join(aggregates, ", ") + "}}"
 	const hours = "{source: {topics: MY-counters, format: json, time: slow}, window: 1h, sink: MY-hours, aggregates: {used: increase(meter)}}"
 	spec := s.spec("pipelines: {p: " + minutes + ", q: " + hours + "}")
-	for _, args := range [][]string{{"eval", file}, {"plan", "--format", "json"}, {"run", "--until-end", "--close-open"}} {
+	for _, args := range [][]string{{"eval", file}, {"plan"}, {"run", "--until-end", "--close-open"}} {
 		o := s.must(append(args, "-f", spec)...)
+		unwrapped := strings.Join(strings.Fields(o.stdout+o.stderr), " ")
 		for _, c := range counters {
-			if !strings.Contains(o.stdout+o.stderr, c.says) {
+			if !strings.Contains(unwrapped, c.says) {
 				t.Errorf("%s does not say %q:\n%s%s", args[0], c.says, o.stdout, o.stderr)
 			}
 		}

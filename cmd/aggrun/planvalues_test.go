@@ -57,7 +57,7 @@ func TestEndToEndPlanQuotesNoRecords(t *testing.T) {
 		},
 		"changed": {orders + "}, aggregates: {v: last(number) / 1e9}", "values-changed", "other values of v"},
 		"lapse": {
-			"source: {topics: MY-rare, format: json, time: t}, group_by: account, window: 1d, aggregates: {level: time_weighted_mean(x)}",
+			"source: {topics: MY-rare, format: json, time: t}, group_by: account, window: {size: 1d, empty: true}, aggregates: {level: integral(x)}",
 			"held-value-lapsed", "A series had no sample",
 		},
 		"key": {"source: {topics: MY-keyed, format: json}, group_by: $key, operations: count", "keys-undecoded", "one is not a string"},

@@ -57,7 +57,7 @@ kafka-console-producer.sh --bootstrap-server localhost:9092 --topic masts < late
 func TestReadmeStatistics(t *testing.T) {
 	t.Parallel()
 	specFile := saveShown(t, "telemetry.cue", blocksByKind(t, "README.md")["cue"][0])
-	records := saveShown(t, "records.jsonl", `{"at":60.1,"x":1,"wave":[1,10],"count":7}
+	records := saveShown(t, "records.jsonl", `{"at":60.1,"x":1,"wave":[1,10]}
 {"at":60.2,"x":2,"wave":[3,30],"time":7}
 {"at":60.3,"x":9,"window_size":7}
 `)

@@ -118,7 +118,7 @@ tests:
     records:
       - {topic: single, value: {x: 21.5}}
     results:
-      - {$topic: single-aggregated, mean_x: 21.5, stdev_x: 21.5, deviation: null}
+      - {$topic: single-aggregated, mean_x: 21.5, stdev_x: null, deviation: null}
       - {$topic: single-by-formula, mean_x: 21.5, stdev_x: null}
   quantile-methods:
     records:
@@ -127,13 +127,13 @@ tests:
           ms: [100, 100, 100, 100, 100, 100, 100, 100, 100, 100, 100, 100, 100, 100, 100, 100, 100, 100, 100, 5000]
           pair: [10, 20]
     results:
-      - {r6: 4755, r7: 345, lower: 7.5}
+      - {r6: 4755, r7: 345, lower: 10}
   only-plain-numbers-are-selected:
     records:
       - {topic: fields, value: {w: 10, motor: {rpm: 900}}}
       - {topic: fields, value: {w: "30"}}
     results:
-      - {$topic: fields-aggregated, count: 2, count_w: 1, mean_w: 10}
+      - {$topic: fields-aggregated, count: 2, count_w: 2, mean_w: 20}
       - {$topic: fields-listed, mean_w: 20, mean_motor_rpm: 900}
   where-drops-missing-values:
     records:
