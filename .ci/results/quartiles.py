@@ -135,7 +135,7 @@ def take_turns(partitions: int, seconds: int, has_snapshots: bool) -> None:
         for program, name in [(OLD, "upgrade"), (AGGRUN, "rollback")]:
             report = harness.aggrun("audit", specs[name], *AUDIT_FLAGS, program=program).output
             expect(f"{len(sizes)} equal" in report, report)
-        report = harness.aggrun("audit", specs["old"], *AUDIT_FLAGS, code=1).output
+        report = harness.aggrun("audit", specs["old"], *AUDIT_FLAGS, code=2).output
         expect("Review before you run this" in report and "To correct these results" not in report, report)
     print(f"ok  {len(sizes)} windows of {seconds} s in {partitions} partitions: the bits of Python, also across a change of the program")
 
