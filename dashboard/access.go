@@ -28,7 +28,7 @@ func Private(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !isPublic(r) && !isOnLoopback(r) {
 			http.Error(w, "This worker shows its status only on loopback, because the status includes results. Ask it as "+
-				"localhost, on its own machine or through `kubectl port-forward`. To show the status to everyone who can "+
+				"localhost, on its own machine or through kubectl port-forward. To show the status to everyone who can "+
 				"reach this port, start the worker with --public-status.", http.StatusForbidden)
 			return
 		}

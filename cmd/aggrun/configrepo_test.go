@@ -83,7 +83,7 @@ func TestConfigRepoTemplate(t *testing.T) {
 	f("window:", `operations: ["min", "mean", "max", "median"], window:`, true, "median_power_kw")
 	f("window:", `operations: "sum", window:`, true, "sum_power_kw")
 	f("window:", `operations: ["meen"], window:`, false, `"meen"`)
-	f("window:", "min_sample_size: 3, small_sample: first_value, window:", true, "min_sample_size")
+	f("window:", `min_sample_size: 3, small_sample: "first_value", window:`, true, "min_sample_size")
 	f("sink: topic:", "sink:", false, `sink: {topic: "{topic}-1m"}`)
 	f(`topic:  "{topic}-1m"`, `{topic: "{topic}-minutes"}`, true, "chiller-1-minutes")
 }

@@ -143,14 +143,14 @@ func TestAdviceForNumbersLeftOut(t *testing.T) {
 		source       string
 		named, after string // the level and the fields of the one message; the result with its advice
 	}{
-		"sometimes a string":          {jsonOf(`{"w":10,"n":1}`, `{"w":"30"}`), "", "WARN partial [w]", `"count":2,"mean_w_number":20,"mean_n":1`},
-		"sometimes a word":            {jsonOf(`{"w":"N/A"}`, `{"w":"30"}`, `{"w":10}`), "", "WARN partial [w]", `"count":3,"mean_w_number":20`},
+		"sometimes a string":          {jsonOf(`{"w":10,"n":1}`, `{"w":"30"}`), "", "", `"count":2,"mean_w":20,"mean_n":1`},
+		"sometimes a word":            {jsonOf(`{"w":"N/A"}`, `{"w":"30"}`, `{"w":10}`), "", "", `"count":3,"mean_w":20`},
 		"sometimes true":              {jsonOf(`{"w":true}`, `{"w":0}`), "", "WARN partial [w]", `"count":2,"mean_w":0.5`},
-		"in a later object":           {jsonOf(`[{"w":10},{"w":"30","a":{"b":"1"}}]`), "exclude_fields: a", "WARN partial [w]", `"count":2,"mean_w_number":20`},
+		"in a later object":           {jsonOf(`[{"w":10},{"w":"30","a":{"b":"1"}}]`), "exclude_fields: a", "", `"count":2,"mean_w":20`},
 		"a string under a glob":       {jsonOf(`{"v":{"mtu":1500,"octets":"5000"},"x":1}`), "fields: v.*", "WARN [v.octets]", `"count":1,"mean_v_mtu":1500,"mean_v_octets_number":5000`},
 		"a key with a dot":            {jsonOf(`{"f":{"idle":80,"Heap.used":99}}`), "fields: f.*", "WARN [f.Heap.used]", `"count":1,"mean_f_idle":80,"mean_f_Heap_used":99`},
 		"through a key with a dot":    {jsonOf(`{"g":{"up":{"v":1},"jvm.heap":{"v":2,"w":3}}}`), "fields: g.*.v", "WARN [g.jvm.heap.v]", `"count":1,"mean_g_up_v":1,"mean_g_jvm_heap_v":2`},
-		"a name of the window":        {jsonOf(`{"idle":80,"count":7}`), "", "WARN [count]", `"count":1,"mean_idle":80,"mean_count":7`},
+		"a name of the window":        {jsonOf(`{"idle":80,"count":7}`), "", "", `"count":1,"mean_idle":80,"mean_count":7`},
 		"time":                        {jsonOf(`{"x":1,"time":7,"on":true,"id":"12"}`), "", "INFO [time on id]", `"count":1,"mean_x":1,"mean_time":7,"mean_on":1,"mean_id_number":12`},
 		"in an object":                {jsonOf(`{"up":1}`, `{"up":1,"cpu":{"float":10,"t[C]":3}}`), "", "WARN [cpu.float cpu.t[C]]", `"count":2,"mean_up":1,"mean_cpu_float":10,"mean_cpu_t_C":3`},
 		"sometimes an array":          {jsonOf(`{"p":7}`, `{"p":[4]}`, `{"p":[4,26]}`), "fields: '**'", "WARN [p[:]]", `"count":3,"mean_p":7,"mean_p_each":[4,26]`},
@@ -159,8 +159,8 @@ func TestAdviceForNumbersLeftOut(t *testing.T) {
 		"arrays under a glob":         {jsonOf(`{"x":1,"xa":[1],"xb":[2],"c":[3]}`), "fields: 'x*'", "WARN [xa[:] xb[:]]", `"count":1,"mean_x":1,"mean_xa_each":[1],"mean_xb_each":[2]`},
 		"arrays in an object":         {jsonOf(`{"o":{"a":[1],"b":[2]}}`), "", "WARN [o.a[:] o.b[:]]", `"count":1,"mean_o_a_each":[1],"mean_o_b_each":[2]`},
 		"a word in an array":          {jsonOf(`{"a":[1,"n/a"]}`), "", "WARN [a[:]]", `"count":1,"mean_a_each":[1,null]`},
-		"a string in an array":        {jsonOf(`{"a":[1,2]}`, `{"a":[3,"4"]}`), "fields: '*[:]'", "WARN partial [a[:]]", `"count":2,"mean_a_each":[2,3]`},
-		"a string among samples":      {jsonOf(`{"a":[1,"4"]}`), "fields: '*[*]'", "WARN partial [a[*]]", `"count":1,"mean_a_all":2.5`},
+		"a string in an array":        {jsonOf(`{"a":[1,2]}`, `{"a":[3,"4"]}`), "fields: '*[:]'", "", `"count":2,"mean_a_each":[2,3]`},
+		"a string among samples":      {jsonOf(`{"a":[1,"4"]}`), "fields: '*[*]'", "", `"count":1,"mean_a_all":2.5`},
 		"an array of strings":         {jsonOf(`{"a":["1","2"],"b":[3]}`), "fields: '*[:]'", "WARN [a[:]]", `"count":1,"mean_a_each":[1,2],"mean_b_each":[3]`},
 		"nested arrays":               {jsonOf(`{"m":[[1,2]],"b":[3]}`), "fields: '*[:]'", "WARN [m[0:1][0:2]]", `"count":1,"mean_m_0_0":1,"mean_m_0_1":2,"mean_b_each":[3]`},
 		"an array with a taken name":  {jsonOf(`{"a_each":5,"a":[1]}`), "", "WARN [a[:]]", `"count":1,"mean_a_each":5,"mean_a_0":1`},
@@ -170,7 +170,7 @@ func TestAdviceForNumbersLeftOut(t *testing.T) {
 		"Avro: an array of decimals":  {avroOf(world.IntField+`{"name":"d","type":{"type":"array","items":{"type":"bytes","logicalType":"decimal","precision":9,"scale":1}}}`, world.Fields{"n": 1, "d": []any{big.NewRat(5, 2)}}), "fields: ['*', '*[:]']", "WARN [d[:]]", `"count":1,"mean_n":1,"mean_d_each":[2.5]`},
 		"beside NaN":                  {jsonOf(`{"env":{"t":20,"h":NaN,"p":-Infinity}}`), "", "WARN [env.t]", `"count":1,"mean_env_t":20`},
 		"within a string":             {jsonOf(`{"seq":{"n":1},"d":"{\"t-1\":\"2\"}"}`, `{"d":{"t-1":"off"}}`), "within: d", "WARN [t-1]", `"count":2,"mean_t_1_number":2`},
-		"compared in where":           {jsonOf(`{"x":1,"count":7}`, `{"x":"1","count":0,"a":[1]}`), "where: count > 0", "WARN [count]", `"count":1,"mean_x":1,"mean_count":7`},
+		"compared in where":           {jsonOf(`{"x":1,"count":7}`, `{"x":"1","count":0,"a":[1]}`), "where: count > 0", "", `"count":1,"mean_x":1,"mean_count":7`},
 		"Avro: a map":                 {avroOf(world.IntField+world.MapField, world.Fields{"n": 1, "m": map[string]any{"a.b": 2.0}}, world.Fields{"n": 1, "m": map[string]any{"c": 3.0}}), "fields: '**'", "WARN [m.a.b m.c]", `"count":2,"mean_n":1,"mean_m_a_b":2,"mean_m_c":3`},
 		"Avro: an array and a record": {avroOf(world.IntField+world.WaveField+","+world.AzField, world.Fields{"n": 1, "wave": []float64{2, 3}, "az": map[string]any{"x": 4}}), "", "WARN [wave[:] az.x]", `"count":1,"mean_n":1,"mean_wave_each":[2,3],"mean_az_x":4`},
 		"Avro: a string":              {avroOf(world.IntField+world.StringField, world.Fields{"n": 1, "s": "2.5"}), "", "INFO [s]", `"count":1,"mean_n":1,"mean_s_number":2.5`},
@@ -182,6 +182,10 @@ func TestAdviceForNumbersLeftOut(t *testing.T) {
 			f := newFollower(t, c.topic)
 			lines, err := f.run(c.source)
 			lines = slices.DeleteFunc(lines, func(l logLine) bool { return l.Write == "" })
+			if needsNone := c.named == ""; needsNone && err == nil && len(lines) == 0 {
+				f.wantResult(c.source, c.after)
+				return
+			}
 			if err != nil || len(lines) != 1 {
 				t.Fatalf("got %v and the advice %+v", err, lines)
 			}
