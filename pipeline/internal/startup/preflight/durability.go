@@ -31,8 +31,7 @@ type Durability struct {
 func (c *check) findDurability(ctx context.Context, usable Topics) error {
 	isMissing := func(name string) bool { return !c.report.Sinks[name].Exists }
 	feeding := usable.where(func(a *Topic) bool { return slices.ContainsFunc(c.plan.Outputs(a.Name), isMissing) })
-	onlyReads := c.Backfill && c.BackfillFrom == nil
-	if len(feeding) == 0 || c.report.Refusal != nil || onlyReads {
+	if len(feeding) == 0 || !c.willWrite() {
 		return nil
 	}
 	first := c.first
@@ -52,6 +51,12 @@ func (c *check) findDurability(ctx context.Context, usable Topics) error {
 		}
 	})
 	return nil
+}
+
+// willWrite reports whether the start goes ahead, and is not that of a command which only reads.
+func (c *check) willWrite() bool {
+	onlyReads := c.Backfill && c.BackfillFrom == nil
+	return c.report.Refusal == nil && !onlyReads
 }
 
 // durabilityOf returns what the settings of some sources ask of their sink.
