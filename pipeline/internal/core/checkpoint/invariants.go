@@ -139,8 +139,7 @@ var checkpointInvariants = []struct {
 	// Event times and durations.
 
 	{"skipped windows are final", func(c *Checkpoint, _ int64) bool {
-		mayBeLeadIn := c.Sections[SectionCarry] != ""
-		return c.Skipped <= c.Closed || mayBeLeadIn
+		return c.Skipped <= c.Closed
 	}},
 	{"only final windows wait for a revision", func(c *Checkpoint, _ int64) bool {
 		after, through := c.Unrevised()

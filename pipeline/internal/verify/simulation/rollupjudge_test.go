@@ -139,9 +139,8 @@ func (r *rollupJudge) located(s *session, positions []checkpoint.Position) {
 			if pos.Offset != all.Offset {
 				j.violate("%v: %s begins at %d, and the first size at %d", pos.Partition, l.sink, pos.Offset, all.Offset)
 			}
-			othersMayNeedMore := r.w.script.loss != 0 || j.s.followsSeries() // Each size has a lead-in of its own.
-			if b := l.book(pos.Partition); othersMayNeedMore && !pos.Committed && !l.follows {
-				pos.Offset = max(pos.Offset, min(j.beginning(view, b), j.checkLeadIn(b, pos)))
+			if r.w.script.loss != 0 && !pos.Committed && !l.follows { // another size may need earlier records
+				pos.Offset = max(pos.Offset, j.beginning(view, l.book(pos.Partition)))
 			}
 			if j.skipsForOldTopic(view, l, pos) {
 				if !l.follows {
@@ -162,11 +161,10 @@ func (r *rollupJudge) located(s *session, positions []checkpoint.Position) {
 func (j *sizeJudge) skipsForOldTopic(s *session, l *shardModel, pos checkpoint.Position) bool {
 	recreated := slices.ContainsFunc(l.books, func(b *partitionModel) bool { return j.w.anew[b.id.Topic] > 0 })
 	resumes := j.w.script.loss != 0 && !l.begun()
-	skipped := checkpoint.WritesAfter(&pos.Checkpoint)
-	named := pos.Incomplete == skipped
+	named := pos.Incomplete == pos.Checkpoint.Closed
 	// A size with an empty sink starts as a new pipeline does, and start: latest does not ask for these windows.
 	unwanted := !l.follows && j.s.spec.Start.Kind == spec.StartLatest
-	return recreated && resumes && j.s.snapshots != nil && (named || unwanted) && skipped <= j.s.pane(j.latestClock(s))+j.judge.size()
+	return recreated && resumes && j.s.snapshots != nil && (named || unwanted) && pos.Checkpoint.Closed <= j.s.pane(j.latestClock(s))+j.judge.size()
 }
 
 func (r *rollupJudge) commit(s *session, c *engine.Commit) (first map[stream.Partition]engine.Counts) {
