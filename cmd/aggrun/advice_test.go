@@ -65,7 +65,7 @@ var adviceCases = []adviceCase{
 	{code: finding.FieldNotSeen, settings: "source: {topics: MY-meters, format: json}, window: 1s, aggregates: {n: count_if(site != berlin)}", says: "needs quotes"},
 	{code: finding.DefaultsIgnored, settings: "source: {topics: MY-grown, fields: x}, group_by: site" + maxima},
 	{code: finding.DefaultsIgnored, settings: `source: {topics: MY-grown, fields: x, where: 'site != "b" || x > 0'}` + maxima},
-	{code: finding.NumbersNotAggregated, settings: "source: {topics: MY-plugs, format: json}" + maxima, says: "number(power_w)"},
+	{code: finding.NumbersNotAggregated, settings: "source: {topics: MY-plugs, format: json, fields: ['plug.*']}" + maxima, says: "number(plug.power_w)"},
 	{code: finding.WrongTimeUnit, settings: ofMast + "time: at}" + maxima, says: "time: {field: at, unit: ms}` in the source"},
 	{code: finding.WrongTimeUnit, settings: "source: {topics: MY-meters, format: json, time: day}, window: 1s, aggregates: {n: count()}", says: "event_time"},
 	{code: finding.HistogramsLeftOut, settings: "source: {topics: MY-metrics, format: otlp}, window: 1s, aggregates: {n: count()}"},
@@ -235,9 +235,9 @@ func (s *stage) fillAdvisedTopics() {
 	s.fillCollected()
 	plain("plugs", func(i int, _ time.Time) string {
 		if i == 101 { // among the records that plan tries, and not among those that the advice follows from
-			return `{"power_w": "N/A"}`
+			return `{"plug": {"volts": 230, "power_w": "N/A"}}`
 		}
-		return []string{`{"power_w": 3}`, `{"power_w": "4.5"}`}[i%2]
+		return `{"plug": {"volts": 230, "power_w": "4.5"}}`
 	})
 	for name, span := range map[string][2]float64{"overlapping": {-5, 0}, "tai": {36.95, 37}} {
 		plain(name, func(_ int, at time.Time) string {

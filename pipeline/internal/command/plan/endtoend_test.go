@@ -289,7 +289,7 @@ func TestEndToEndPlanStandingWarnings(t *testing.T) {
 	})
 	const old = `pipelines: {p: {source: {topics: [MY-mast, "MY-later-*"], format: json}, window: {size: 1s, grace: 1s}, operations: [min], aggregates: {a: max(rare)}}}`
 	first := s.Spec(old)
-	s.checkPlan("new", "always-null numbers-not-aggregated pattern-unused", first, review{})
+	s.checkPlan("new", "always-null field-not-seen numbers-not-aggregated pattern-unused", first, review{})
 	if out := s.passingPlan(first, ""); !strings.Contains(out, "field inner.x are not aggregated. To aggregate them, write `fields: [") {
 		t.Errorf("the advice is not a sentence:\n%s", out)
 	}
