@@ -85,11 +85,11 @@ def results_in(sink: str) -> list[Any]:
 
 
 def compare_programs(topic: str, by_device: dict[str, list[Object]]) -> None:
-    """Up to 0.9.0, the stdev of one value is that value, and the quartiles of two values are extrapolated."""
+    """Up to 0.9.0, the quartiles of two values are extrapolated, and a single value is its own stdev and mean, even if it is -0."""
     old = {result["device"]: result for result in results_in(f"{topic}-old")}
     for result in results_in(f"{topic}-new"):
         device = result["device"]
-        changed = {1: ["stdev"], 2: ["q1", "q3"]}
+        changed = {1: ["stdev", "mean"], 2: ["q1", "q3"]}
         may_differ = {f"{name}_{field}" for field in FIELDS for name in changed.get(len(present(by_device[device], field)), [])}
         differing = {name for name, value in result.items() if repr(value) != repr(old[device][name])}
         expect(differing <= may_differ, f"{device}: the older program has other values for {differing - may_differ}")
