@@ -137,7 +137,7 @@ func TestOnlyValuesThatAreNotFiniteAreMissing(t *testing.T) {
 			twin += drawName(r) + pick(r, standIn, "="+drawValue(r)) + ","
 		}
 		twin = strings.TrimSuffix(twin, ",") + pick(r, "", " 5", "\r")
-		text := strings.ReplaceAll(twin, standIn, "="+pick(r, "NaN", "nan", "-nan", "inf", "+Inf", "-inf", "Infinity", "-INFINITY"))
+		text := strings.ReplaceAll(twin, standIn, "="+pick(r, "NaN", "nan", "-nan", "inf", "+Inf", "-inf", "Infinity", "-INFINITY", "1.#INF00", "-nan(ind)"))
 		var got, want line
 		if err := errors.Join(got.read([]byte(text)), want.read([]byte(twin))); err != nil {
 			t.Fatalf("%q: %v", text, err)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/nonfinite"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 )
 
@@ -28,7 +29,7 @@ func withFiniteValues(text []byte) (finite []byte, fields []int) {
 		}
 		if bytes.HasPrefix(value, []byte(`"`)) {
 			i = format.ClosingQuote(text, i+2)
-		} else if isNotFinite(value) {
+		} else if nonfinite.IsWord(value) {
 			if fields == nil {
 				finite = slices.Clone(text)
 			}
@@ -38,12 +39,4 @@ func withFiniteValues(text []byte) (finite []byte, fields []int) {
 		field++
 	}
 	return finite, fields
-}
-
-// isNotFinite reports whether a value spells NaN or infinity, in any case and with any sign.
-func isNotFinite(value []byte) bool {
-	if len(value) > 0 && (value[0] == '+' || value[0] == '-') {
-		value = value[1:]
-	}
-	return bytes.EqualFold(value, []byte("nan")) || bytes.EqualFold(value, []byte("inf")) || bytes.EqualFold(value, []byte("infinity"))
 }
