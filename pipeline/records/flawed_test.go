@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/registry"
@@ -44,7 +45,7 @@ func TestWhereComesFirst(t *testing.T) {
 	const where, here, elsewhere = "where: x > 0", "a", "d"
 	stamped, unstamped := time.Unix(100, 0), time.UnixMilli(-1)
 	many := `{"x":-1`
-	for i := range mostShown {
+	for i := range planner.MostJoined {
 		many += fmt.Sprintf(`,"id%d":1`, i)
 	}
 	for name, c := range map[string]struct {

@@ -24,10 +24,6 @@ type plainDecoder struct {
 	columns int
 }
 
-// mostShown limits the fields that join because records have them: a producer may write
-// ids as keys.
-const mostShown = 1000
-
 // shown lists fields in which records have numbers, and is used like a schema. Any
 // other field may be there too, in any form.
 type shown []string
@@ -72,9 +68,9 @@ func (d *Decoder) join(t topicShard, names []string) (of *decoder, layout planne
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return has(name, stream.NoElements) })
 	arrays = slices.DeleteFunc(arrays, func(f stream.Field) bool { return has(f.Path, f.Elements) })
-	if len(to.Fields)+len(names)+len(arrays) > mostShown {
+	if len(to.Fields)+len(names)+len(arrays) > planner.MostJoined {
 		return nil, layout, stream.Stopf("the records from topic %s have more than %d numeric fields; "+
-			"list the ones that you need in the fields setting of the source", t.name, mostShown)
+			"list the ones that you need in the fields setting of the source", t.name, planner.MostJoined)
 	}
 	if slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, ".scale") }) {
 		d.serde.WarnOfDecimals(t.name, d.rows.from)

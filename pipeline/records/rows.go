@@ -193,7 +193,7 @@ func (rs *rowDecoder) complete(row int, places []int) (n int, err error) {
 // their many fields, so they leave half of the room to the others.
 func (rs *rowDecoder) joined(err error, tests format.Decoder, r *kgo.Record, body []byte) bool {
 	found, ok := errors.AsType[format.NewFields](err)
-	if !ok || len(rs.layout.Fields)+len(found) > mostShown/2 && rs.leavesOut(tests, r, body) {
+	if !ok || len(rs.layout.Fields)+len(found) > planner.MostJoined/2 && rs.leavesOut(tests, r, body) {
 		return false
 	}
 	had := len(rs.layout.Fields) + len(rs.layout.Quoted)

@@ -98,16 +98,17 @@ func indexOfPath(fields []stream.Field, path string) int {
 	return slices.IndexFunc(fields, func(f stream.Field) bool { return f.Path == path && f.Elements == stream.NoElements })
 }
 
-// mostOnlyQuoted limits the fields that have had nothing but numeric strings, because a producer may write ids as keys.
-// The strings of further fields count only from their first real number on.
-const mostOnlyQuoted = 256
+// MostJoined limits the fields that join a layout because records have them, since a producer may write ids as keys. It
+// applies once to those with real numbers, and once to those that have had nothing but numeric strings. The strings of
+// further fields count only from their first real number on.
+const MostJoined = 1000
 
 // LacksQuoted reports whether AddQuoted would add a column for a path.
 func (l *Layout) LacksQuoted(path string) bool {
 	if indexOfPath(l.Quoted, path) >= 0 {
 		return false
 	}
-	if len(l.Quoted) < mostOnlyQuoted || indexOfPath(l.Fields, path) >= 0 {
+	if len(l.Quoted) < MostJoined || indexOfPath(l.Fields, path) >= 0 {
 		return true
 	}
 	inputsEach := 1
@@ -115,7 +116,7 @@ func (l *Layout) LacksQuoted(path string) bool {
 		inputsEach = 2
 	}
 	withNumbers := len(l.Fields) - len(l.source.fields) - l.arrays
-	return l.joined/inputsEach-withNumbers < mostOnlyQuoted
+	return l.joined/inputsEach-withNumbers < MostJoined
 }
 
 // AddQuoted gives the numeric strings at a path a column, unless they have one. They share their accumulators with the

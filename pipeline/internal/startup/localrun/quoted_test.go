@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/pipeline/registry"
@@ -51,6 +52,7 @@ func TestUnlistedFields(t *testing.T) {
 	f(json+", missing: [30]", sum, mixed, "[count sum_v] [4 15]")
 	f(json, "window: 1h, operations: [first, last, median, count_distinct]", mixed,
 		"[count first_v last_v median_v count_distinct_v] [4 30 5 10 3]")
+	f(json, "window: {session: 1m}, operations: sum", mixed, "[count sum_v window_start window_end] [4 45 1.7672256e+09 1.767225600003e+09]")
 	f(json, sum, `{"v":"1e\u002b1"};{"v":1};{"v":" 2 "};{"v":"NaN"};{"v":"1.2.3"}`, "[count sum_v] [5 13]")
 	f(json+", fields: ['a.*']", sum, `{"a":{"v":"30"}};{"a":{"v":10}}`, "[count sum_a_v] [2 40]")
 	f(json, sum, `{"a.v":"30"};{"a.v":10};{"a":{"v":"5"}}`, "[count sum_a_v] [3 40]")
@@ -84,6 +86,21 @@ func TestIDsInQuotesExceedNoLimit(t *testing.T) {
 	got := resultsOf(t, "format: json", "window: 1h, operations: [median, sum], max_samples: 1000", values...)
 	if want := "[count median_v sum_v] [1501 10 45]"; got != want {
 		t.Errorf("got %.200s, want %s", got, want)
+	}
+}
+
+// One producer quotes all the numbers of a topic that is as wide as aggrun allows, and is read first.
+func TestNumericStringsOfAWideTopic(t *testing.T) {
+	var fields []string
+	for i := range planner.MostJoined {
+		fields = append(fields, fmt.Sprintf(`"f%d":V`, i))
+	}
+	record := func(value string) string {
+		return "{" + strings.ReplaceAll(strings.Join(fields, ","), "V", value) + "}"
+	}
+	got := resultsOf(t, "format: json", "window: 1h, operations: sum", record(`"30"`), record("10"), record(`"5"`))
+	if right := strings.Count(got, " 45"); right != len(fields) {
+		t.Errorf("%d of %d sums are 45", right, len(fields))
 	}
 }
 
