@@ -3,6 +3,7 @@ No spec sets a retention unless that is its subject, and each part reads its sin
 
 history     A first run over last month's records keeps the results of a rollup, an updates topic and a second stage.
 sources     A source that keeps 365 days on two replicas gets such a sink, as plan says. Settings in the spec win.
+            The state and dead-letter topics get two replicas too.
 backfill    A backfill keeps its results in the sink that --sink creates.
 discovered  A live worker keeps the old results of a topic that its wildcard finds later.
 existing    A run and a backfill refuse a sink that would delete their results, and the printed command cures that.
@@ -100,6 +101,14 @@ def sources() -> None:
     got = durability(f"{name}-own")
     expect(got == (60, 1), f"the sink with settings in the spec has these days and replicas: {got}")
     expect_kept({f"{name}-out": MINUTES, f"{name}-own": MINUTES})
+
+    counted = pipeline(name, {"topic": f"{name}-counted"}, aggregates={"n": "increase(x)"})
+    producer = harness.producer()
+    producer.produce(name, "not JSON")
+    expect(producer.flush(PATIENCE) == 0, "the record was not sent")
+    harness.run_to_end(harness.write_spec(name, {f"{name}-counted": counted}))
+    for topic in (f"aggrun-state.aggrun.{name}-counted", f"{name}-counted-dead-letter"):
+        expect(durability(topic)[1] == 2, f"{topic} has these days and replicas: {durability(topic)}")
 
 
 def backfill() -> None:

@@ -3,6 +3,7 @@ package preflight_test
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -155,7 +156,7 @@ func TestRenamedSinkKeepsWhatIsStillToBeWritten(t *testing.T) {
 }
 
 // With a default of one replica, the embedded broker would still create two, so the test looks at the requests.
-func TestNewSinksHaveTheReplicasOfTheirSources(t *testing.T) {
+func TestNewTopicsHaveTheReplicasOfTheirSources(t *testing.T) {
 	for name, c := range map[string]struct {
 		source, usual, want int16
 		sink                string
@@ -172,7 +173,9 @@ func TestNewSinksHaveTheReplicasOfTheirSources(t *testing.T) {
 			if _, err := kadm.NewClient(w.Client).CreateTopic(t.Context(), 1, c.source, nil, "in"); err != nil {
 				t.Fatal(err)
 			}
-			created := make(chan int16, 1)
+			putAged(w, "in", 0, 0)
+			w.PutTexts("in", 0, time.Now(), "not JSON")
+			var created sync.Map
 			w.Fake.ControlKey(int16(kmsg.CreateTopics), func(kreq kmsg.Request) (kmsg.Response, error, bool) {
 				w.Fake.KeepControl()
 				req := kreq.(*kmsg.CreateTopicsRequest)
@@ -181,16 +184,18 @@ func TestNewSinksHaveTheReplicasOfTheirSources(t *testing.T) {
 				if c.refusal != nil && asked > 1 {
 					answer.ErrorCode = c.refusal.Code
 				} else if !req.ValidateOnly {
-					created <- asked
+					created.Store(answer.Topic, asked)
 					return nil, nil, false
 				}
 				resp := req.ResponseKind().(*kmsg.CreateTopicsResponse)
 				resp.Topics = append(resp.Topics, answer)
 				return resp, nil, true
 			})
-			log := program.MustRun(w, minuteSums("in", "sink: {topic: out, "+c.sink+"}"))
-			if got := <-created; got != c.want {
-				t.Errorf("the sink was created with replication %d, want %d", got, c.want)
+			log := program.MustRun(w, minuteSums("in", "aggregates: {n: increase(x)}, sink: {topic: out, "+c.sink+"}"))
+			for _, topic := range []string{"out", "p-dead-letter", "aggrun-state.g.p"} {
+				if got, _ := created.Load(topic); got != c.want {
+					t.Errorf("%s was created with replication %v, want %d", topic, got, c.want)
+				}
 			}
 			if strings.Contains(log, "less durable than its sources") != (c.refusal != nil) {
 				t.Errorf("the log is:\n%s", log)

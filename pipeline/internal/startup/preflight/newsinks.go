@@ -31,13 +31,7 @@ func SinkTemplatesToTry(ctx context.Context, brokers Cluster, p spec.Pipeline, d
 	if err != nil {
 		return nil, err
 	}
-	var replications []int
-	if p.Sink.Replication < 1 {
-		for replicas := d.replicas; replicas > max(defaults.Replicas, 1); replicas-- {
-			replications = append(replications, replicas)
-		}
-	}
-	replications = append(replications, p.Sink.Replication)
+	replications := replicationsAbove(defaults, p.Sink.Replication, d.replicas)
 	usual := defaults.Value[cluster.RetentionMS]
 	likeSources := NewSinkConfig(p, usual, d)
 	forHistory := NewSinkConfig(p, usual, Durability{usual: d.usual, history: d.history})
@@ -64,6 +58,25 @@ func SinkTemplatesToTry(ctx context.Context, brokers Cluster, p spec.Pipeline, d
 		}
 	}
 	return all, nil
+}
+
+// ReplicationsToTry returns the replication factors to try for a new state or dead-letter topic, the best first. They
+// follow the rule for sinks. asked is sink.replication, and ofSources is the result of MostReplicas.
+func ReplicationsToTry(ctx context.Context, brokers Cluster, name string, asked, ofSources int) ([]int, error) {
+	if asked > 0 || ofSources <= 1 {
+		return []int{asked}, nil
+	}
+	defaults, err := defaultSettings(ctx, brokers, spec.Sink{Partitions: 1, Replication: asked}, []string{name})
+	return replicationsAbove(defaults, asked, ofSources), err
+}
+
+// replicationsAbove counts down from the replication factor of the sources to the one that the spec asks for. If that is
+// -1, it stands for the brokers' default.
+func replicationsAbove(defaults cluster.Settings, asked, ofSources int) (replications []int) {
+	for replicas := ofSources; asked < 1 && replicas > max(defaults.Replicas, 1); replicas-- {
+		replications = append(replications, replicas)
+	}
+	return append(replications, asked)
 }
 
 // RefusesTemplate reports whether the brokers may accept another SinkTemplate after an error.

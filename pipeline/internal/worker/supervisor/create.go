@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/aggrun/aggrun/connect"
@@ -30,6 +31,8 @@ const visibleLimit = 30 * time.Second
 type creator struct {
 	plan *planner.Plan
 	work *member.Pipeline
+	// sourceReplicas is the largest replication factor of the sources so far. Only apply changes it.
+	sourceReplicas atomic.Int64
 }
 
 // createSinks creates the sinks and updates topics that a report lists.
@@ -138,8 +141,24 @@ func (c *creator) createDeadLetter(ctx context.Context) error {
 	if missing, errs := c.work.Cluster.Missing(ctx, []string{name}); len(missing) == 0 {
 		return errs[name] // a topic that exists can be written without permission to describe its settings
 	}
-	_, errs := c.createTopics(ctx, []string{name}, cluster.NewTopic(1, -1, nil))
-	return errs[name]
+	_, err := c.createOwnTopic(ctx, name, nil)
+	return err
+}
+
+// createOwnTopic creates the dead-letter topic or the state topic, with one partition and as many replicas as a sink gets.
+func (c *creator) createOwnTopic(ctx context.Context, name string, config map[string]string) (cluster.Settings, error) {
+	replications, err := preflight.ReplicationsToTry(ctx, c.work.Cluster, name, c.plan.Spec.Sink.Replication, int(c.sourceReplicas.Load()))
+	if err != nil {
+		return cluster.Settings{}, err
+	}
+	for _, replication := range replications {
+		created, errs := c.createTopics(ctx, []string{name}, cluster.NewTopic(1, replication, config))
+		err = errs[name]
+		if !preflight.RefusesTemplate(err) {
+			return created[name], err
+		}
+	}
+	return cluster.Settings{}, err
 }
 
 // mostCreated limits the number of partitions in one CreateTopics request, because brokers reject very large requests.

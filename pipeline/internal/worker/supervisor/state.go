@@ -49,15 +49,14 @@ func (c *creator) createStateTopic(ctx context.Context) (requested map[string]st
 			name, missing[name])
 	}
 	for _, config := range preflight.StateConfigsToTry() {
-		created, errs := c.createTopics(ctx, names, cluster.NewTopic(1, c.plan.Spec.Sink.Replication, config))
-		err = errs[name]
+		settings, err = c.createOwnTopic(ctx, name, config)
 		if cluster.RefusesSetting(err) {
 			continue
 		}
 		if err == nil {
 			c.work.Cluster.AwaitLeaders(ctx, names)
 		}
-		return config, created[name], err
+		return config, settings, err
 	}
 	return nil, settings, preflight.StateTopicRefused(name, err)
 }
