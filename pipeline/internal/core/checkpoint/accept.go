@@ -8,8 +8,8 @@ import (
 )
 
 // This file continues from offsets before which records are missing: another program has committed the offsets, or
-// retention has removed records that open windows need. Only --accept-offsets allows that. The pipeline then begins
-// with the next complete window that its sink does not have.
+// retention has removed records that open windows need. Only --accept-offsets allows that, unless they are those of a
+// lead-in (leadin.go). The pipeline then begins with the next complete window that its sink does not have.
 //
 // A shard is the set of partitions that are aggregated together. Its committed-through time (Checkpoint.Closed) says
 // that all windows which end by then are final. A gap is the part of a partition's history that will not be read.

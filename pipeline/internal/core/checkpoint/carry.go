@@ -61,6 +61,10 @@ type CarryRules struct {
 	Mark CarryMark
 	// Reach is a duration: for how long after a sample the results of its series depend on it.
 	Reach int64
+	// LookBack is a duration: the least lead-in of a new shard (leadin.go). It is 0 if no function follows a series.
+	LookBack int64
+	// CountsFirstSamples says that a counter can count from 0 if it appears after the first window that is read.
+	CountsFirstSamples bool
 	// Continues returns the plan's columns that continue a stored one. otherFields says that the version which stored it
 	// may have taken other fields, and moves says where the sources of that version are in this one.
 	Continues func(stored carry.Column, otherFields bool, moves Moves) []carry.Continuation

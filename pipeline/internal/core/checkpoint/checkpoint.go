@@ -37,7 +37,7 @@ type Checkpoint struct {
 	// this partition's records, because they lack earlier ones, for example from before the start. It is None if no
 	// window was skipped.
 	//
-	// Invariant: Skipped <= Closed, because a skipped window is final.
+	// Invariant: Skipped <= Closed, because a skipped window is final, except in the lead-in of a carry (leadin.go).
 	Skipped int64
 
 	// Where a replay begins, and what it needs to repeat the decisions of the first reading.

@@ -105,15 +105,43 @@ func gapsOf(positions []*Position, offsets map[stream.Partition]int64, wantedTim
 // incompleteThrough returns the end of the last window that may have records in the gaps of a shard. It returns None
 // if no window does.
 func (r Rules) incompleteThrough(gaps []gap, bounds map[stream.Partition]Bounds, o Origin, log Log) (int64, error) {
-	e := evidence{
+	e, removed, unread, err := r.gatherEvidence(gaps, bounds, o, log)
+	if err != nil {
+		return stream.None, err
+	}
+	end, err := e.ofUnread(unread)
+	for _, g := range removed {
+		end = max(end, e.ofRemoved(g))
+	}
+	return end, err
+}
+
+// lastRemoved returns the latest event time that a record can have which is gone from the gaps of a shard without commits.
+// It returns None if none is gone, or if the searches for the gaps have passed many older records.
+func (r Rules) lastRemoved(gaps []gap, bounds map[stream.Partition]Bounds, o Origin, log Log) (int64, error) {
+	e, removed, _, err := r.gatherEvidence(gaps, bounds, o, log)
+	if err != nil {
+		return stream.None, err
+	}
+	latest := int64(stream.None)
+	for _, g := range removed {
+		latest = max(latest, e.latestRemoved(g))
+	}
+	return latest, nil
+}
+
+// gatherEvidence returns what is known about the gaps of a shard. removed has the gaps whose missing records are gone from
+// the log, and unread those whose missing records include some that the log still has.
+func (r Rules) gatherEvidence(
+	gaps []gap, bounds map[stream.Partition]Bounds, o Origin, log Log,
+) (e *evidence, removed, unread []gap, err error) {
+	e = &evidence{
 		Rules:      r.withHeads(),
 		bounds:     bounds,
 		origin:     o,
 		log:        log,
 		retentions: map[string]int64{},
 	}
-	var removed []gap // Their missing records are gone from the log.
-	var unread []gap  // Their missing records include some that the log still has.
 	for _, g := range gaps {
 		hasLeads := g.commit != nil && len(g.commit.Leads) > 0
 		// Leads are records whose event time was ahead of their timestamp. A cautious estimate assumes that removed
@@ -135,14 +163,8 @@ func (r Rules) incompleteThrough(gaps []gap, bounds map[stream.Partition]Bounds,
 		}
 	}
 	// This asks the broker about all these logs together. The other gaps have no record that a window needs.
-	if err := e.ask(removed, unread); err != nil {
-		return stream.None, err
-	}
-	end, err := e.ofUnread(unread)
-	for _, g := range removed {
-		end = max(end, e.ofRemoved(g))
-	}
-	return end, err
+	err = e.ask(removed, unread)
+	return e, removed, unread, err
 }
 
 // lastEndOf returns the end of the last window that holds an event time. None stays None.
@@ -159,7 +181,7 @@ func (pos *Position) skipThrough(end int64) {
 	if end > pos.Checkpoint.Closed {
 		pos.Incomplete = end
 		pos.Checkpoint.Closed = end
-		pos.Checkpoint.Skipped = end
+		pos.Checkpoint.Skipped = max(pos.Checkpoint.Skipped, end)
 	}
 }
 

@@ -60,7 +60,7 @@
 //  8. Under --accept-offsets, it skips the windows whose records are missing (accept.go) or have lost their schema
 //     (unreadable.go).
 //  9. It refuses a replay of more than max_replay records (resume.go).
-//  10. It places the partitions without a commit (start.go): they join a shard with commits, resume after the last
+//  10. It places the partitions without a commit (start.go, leadin.go): they join a shard with commits, resume after the last
 //     result in the sink (takeover.go), or begin at the spec's start. It stops if a recreated topic would cost a long
 //     window (lost.go).
 //  11. It adds the ends of the logs to all positions, and the facts that warnings need (locate.go, recreated.go).

@@ -26,6 +26,8 @@ import (
 // record an hour, all windows up to the 20th carry the warning, because a few old records at the start of the log could
 // hide any loss.
 //
+// A new shard with counters or gauges also looks back from its first window. leadin.go warns if those records are gone.
+//
 // Times are in nanoseconds, and None is less than every real time.
 
 const (

@@ -118,6 +118,22 @@ func (e *evidence) newestOf(p stream.Partition) int64 {
 
 // ofRemoved returns the end of the last window that may have a record which is gone from the log of a gap, or None.
 func (e *evidence) ofRemoved(g gap) int64 {
+	latest := e.latestRemoved(g)
+
+	// The end of the gap was found by a search for wantedTime, unless that is None. If the search has passed older
+	// records, and the estimate agrees, nothing wanted is missing.
+	foundOlder := g.endOffset > e.bounds[g.Partition].Start
+	if foundOlder && latest < g.wantedTime {
+		return stream.None
+	}
+	if g.commit == nil {
+		return e.lastEndOf(latest)
+	}
+	return e.byCommit(g.Partition, g.commit, e.lastEndOf(latest))
+}
+
+// latestRemoved returns the latest event time that a record can have which is gone from the log of a gap, or None.
+func (e *evidence) latestRemoved(g gap) int64 {
 	b := e.bounds[g.Partition]
 	latest := e.byLog(g) // the latest event time that a removed record can have
 
@@ -143,17 +159,7 @@ func (e *evidence) ofRemoved(g gap) int64 {
 	if g.completeFrom != nil && !isCompacted {
 		latest = min(latest, justBefore(*g.completeFrom))
 	}
-
-	// The end of the gap was found by a search for wantedTime, unless that is None. If the search has passed older
-	// records, and the estimate agrees, nothing wanted is missing.
-	foundOlder := g.endOffset > b.Start
-	if foundOlder && latest < g.wantedTime {
-		return stream.None
-	}
-	if g.commit == nil {
-		return e.lastEndOf(latest)
-	}
-	return e.byCommit(g.Partition, g.commit, e.lastEndOf(latest))
+	return latest
 }
 
 // justBefore returns the last time before t. Nothing is before None, so it stays None.

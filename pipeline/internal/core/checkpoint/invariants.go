@@ -139,7 +139,7 @@ var checkpointInvariants = []struct {
 	// Event times and durations.
 
 	{"skipped windows are final", func(c *Checkpoint, _ int64) bool {
-		return c.Skipped <= c.Closed
+		return !IsInLeadIn(c) || c.Sections[SectionCarry] != "" // Only a carry needs a lead-in.
 	}},
 	{"only final windows wait for a revision", func(c *Checkpoint, _ int64) bool {
 		after, through := c.Unrevised()

@@ -91,6 +91,9 @@ func (r Rules) committedThroughByShard(
 func (r Rules) decodeCommit(p stream.Partition, c Committed, acceptOffsets bool) (Checkpoint, error) {
 	k, err := DecodeCheckpoint(c.Metadata, c.Offset)
 	if err == nil {
+		if r.Carry.LookBack == 0 { // Without counters and gauges, the windows of a lead-in are of no use.
+			k.Closed = WritesAfter(&k)
+		}
 		return k, r.mayTakeOver(k.Fingerprint)
 	}
 	if !acceptOffsets {
@@ -111,7 +114,8 @@ func (r Rules) decodeCommit(p stream.Partition, c Committed, acceptOffsets bool)
 
 // resume returns the position at which a commit has left a partition, whose log has the bounds b. It returns a Stop if
 // the log ends before the commit, or if records that the open windows need are gone. Under --accept-offsets, the
-// position then begins with the first record that is left, and skipIncomplete later skips these windows.
+// position then begins with the first record that is left, and skipIncomplete later skips these windows. The
+// windows of a lead-in need no flag for that.
 func (r Rules) resume(p stream.Partition, c Committed, b Bounds, o Origin) (Position, error) {
 	k, err := r.decodeCommit(p, c, o.AcceptOffsets)
 	if err != nil {
@@ -133,7 +137,7 @@ func (r Rules) resume(p stream.Partition, c Committed, b Bounds, o Origin) (Posi
 			"has now", b.End.High, c.Offset)
 	}
 	neededRecordsGone := k.Replay < b.Start
-	if neededRecordsGone && !o.AcceptOffsets {
+	if neededRecordsGone && !o.AcceptOffsets && !r.losesOnlyLeadIn(&k, c.Offset, b) {
 		switch {
 		case whyNoSnapshot != "": // The commit has a snapshot that should have replaced them.
 			changed := r.changesSinceSnapshot(p, &k, o.KeepOpen)

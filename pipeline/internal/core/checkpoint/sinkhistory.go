@@ -173,14 +173,19 @@ func (r Rules) locateSinkHistory(
 	}
 	stored := r.historiesByShard(committed, o)
 	skippedThrough := map[string]int64{}
+	decidedThrough := maps.Clone(committedThrough) // The history has the skip of a lead-in since its first commit.
 	for i := range positions {
-		raiseTime(skippedThrough, r.Shard(positions[i].Partition), positions[i].Checkpoint.Skipped)
+		shard := r.Shard(positions[i].Partition)
+		raiseTime(skippedThrough, shard, positions[i].Checkpoint.Skipped)
+		if commit := positions[i].commit; commit != nil {
+			raiseTime(decidedThrough, shard, commit.Skipped)
+		}
 	}
 
 	for i := range positions {
 		pos := &positions[i]
 		shard := r.Shard(pos.Partition)
-		finalThrough := committedThrough[shard]
+		finalThrough := decidedThrough[shard]
 		h, hasCheckpoints := stored[shard]
 		if !hasCheckpoints {
 			h, finalThrough = r.historyOfSink(pos.Partition, o)

@@ -151,7 +151,7 @@ func (r Rules) startNewShard(
 		}
 	}
 	r.kind().start(positions, startsAt, incompleteThrough) // Only sessions have something to add.
-	return positions, nil
+	return positions, r.addLeadIn(positions, bounds, o, log)
 }
 
 // startTime returns the time that a start asks for. hasTime is false for earliest and latest, and t then means nothing.

@@ -45,7 +45,9 @@ func (r Rules) replayOpenWindows(
 	change := SameRows
 	needsSnapshots := false // The shard relies on snapshots, because its windows outlast the retention of a source.
 	missesRecords := false  // Even the old version could not continue the open windows with all their records.
+	writesAfter := committedThrough
 	for _, pos := range positions {
+		writesAfter = max(writesAfter, WritesAfter(&pos.Checkpoint))
 		change = max(change, pos.change)
 		onlyInSnapshot := pos.Snapshot != nil && pos.replayWithoutSnapshot < bounds[pos.Partition].Start
 		needsSnapshots = needsSnapshots || r.shortRetention(o, pos.Topic) > 0 || onlyInSnapshot
@@ -75,8 +77,8 @@ func (r Rules) replayOpenWindows(
 		switch {
 		case canRecompute:
 			// No window is lost.
-		case needsSnapshots && !o.AcceptOffsets:
-			// The old version can go on, and this one would lose a long window.
+		case needsSnapshots && !o.AcceptOffsets && incompleteThrough > writesAfter:
+			// The old version can go on, and this one would lose a long window that is not just part of a lead-in.
 			return r.lostByChange(pos, change)
 		case r.Kind == spec.KindSessions:
 			// Nothing shows which sessions had earlier records, so they are reported and not skipped.

@@ -220,7 +220,7 @@ func (r Rules) followsResults(pos *Position, o Origin) bool {
 	resumesFromSink := pos.Takeover != nil
 	// A --start before the last result asks for windows to be written again. Like a backfill, it gets no warning for that.
 	lastEnd, hasResults := o.StartsOver[r.Sink(pos.Topic)]
-	startsAfterResults := hasResults && o.Present[pos.Partition] && pos.Checkpoint.Closed >= lastEnd
+	startsAfterResults := hasResults && o.Present[pos.Partition] && WritesAfter(&pos.Checkpoint) >= lastEnd
 	return !pos.Committed && (resumesFromSink || startsAfterResults)
 }
 

@@ -322,6 +322,10 @@ func (s *shard) applyPlaced(
 		return err
 	}
 	accumulated := int64(rows.Length() - len(refused))
+	if firstReading && s.isLeadIn(pane) {
+		p.uncommitted.counts.Skipped += accumulated
+		return nil
+	}
 	if firstReading {
 		p.uncommitted.counts.Aggregated += accumulated
 	}

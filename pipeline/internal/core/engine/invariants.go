@@ -236,7 +236,8 @@ var partitionInvariants = []struct {
 		return p.progress.watermark <= p.progress.largestTime
 	}},
 	{"skipped windows are final", func(_ *Size, s *shard, p *partition) bool {
-		return p.skipped.through <= s.committedThrough
+		isLeadIn := s.plan.FollowsAcross && p.skipped.through <= s.leadInThrough
+		return p.skipped.through <= s.committedThrough || isLeadIn
 	}},
 	{"only final windows wait for a revision", func(_ *Size, s *shard, p *partition) bool {
 		return p.unrevised.all.Gap == Gap{} || p.unrevised.all.To <= s.committedThrough

@@ -314,6 +314,10 @@ func (s *shard) countRecord(p *partition, b *stream.Batch, r *record) error {
 func (s *shard) countOpenRows(p *partition, b *stream.Batch, r *record, rows []paneRow) {
 	pane := rows[0].pane
 	n := int64(len(rows))
+	if s.isLeadIn(pane) {
+		r.openRows.Skipped += n
+		return
+	}
 	r.openRows.Aggregated += n
 	if !s.isPartlyLate(p, r.Offset, pane) {
 		return

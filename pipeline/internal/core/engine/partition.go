@@ -110,7 +110,7 @@ type flowControl struct {
 // start of reading.
 type skippedWindows struct {
 	// through is an event time: the windows that end at or before it are skipped. It is None if no window is.
-	// Skipped windows are final, so it is at most the shard's committedThrough.
+	// Skipped windows are final, so it is at most the shard's committedThrough, or its leadInThrough.
 	through int64
 	// lateFromOffset matters for the skipped windows that an earlier run has written (shard.writtenThrough). Their
 	// records below this offset are merely read again and count as skipped. From this offset on, they are late.

@@ -59,6 +59,9 @@ type shard struct {
 	// writtenThrough says that the windows which end at or before it were written before later ones were skipped,
 	// for example because the group had lost its offsets. A new record of these windows is late, not skipped.
 	writtenThrough int64
+	// leadInThrough is the end of the last window that is computed only for the series state, and gets no result
+	// (checkpoint/leadin.go). It is None if the shard was not in a lead-in when its partitions were assigned.
+	leadInThrough int64
 
 	// partitionCount is how many partitions the shard has in Kafka, and assignedCount is how many of them the group's
 	// leader has assigned to this worker. The shard is split while the two differ.
@@ -107,6 +110,7 @@ func newShard(shared *common, name, sink string) *shard {
 		closedThrough:    stream.None,
 		shortenedThrough: stream.None,
 		writtenThrough:   stream.None,
+		leadInThrough:    stream.None,
 		splitSince:       stream.None,
 		basis:            basis{since: stream.None, editedThrough: stream.None},
 		unchanged:        unchanged{Unchanged: checkpoint.NeverChanged()},
@@ -157,6 +161,9 @@ func (s *shard) restore(pos checkpoint.Position, now int64) {
 	s.unchanged.restore(&pos.Checkpoint)
 	s.history.restore(&pos.Checkpoint)
 	s.committedThrough = max(s.committedThrough, pos.Checkpoint.Closed)
+	if checkpoint.IsInLeadIn(&pos.Checkpoint) {
+		s.leadInThrough = max(s.leadInThrough, pos.Checkpoint.Skipped)
+	}
 	s.resetClosedThrough()
 
 	i, _ := s.search(p.ID)
@@ -374,6 +381,11 @@ func (s *shard) writtenWindows(p *partition) checkpoint.Written {
 // windowEnd. If it does not, that window was written without the record, which is then late.
 func (s *shard) isSkipped(p *partition, offset, windowEnd int64) bool {
 	return windowEnd <= s.skippedThrough() && !s.writtenWindows(p).IsLate(offset, windowEnd)
+}
+
+// isLeadIn reports whether the rows of a pane serve only the series state. They count as skipped, since no result has them.
+func (s *shard) isLeadIn(pane int64) bool {
+	return s.leadInThrough > s.committedThrough && s.plan.LastEnd(pane) <= s.leadInThrough
 }
 
 // isLateForAny reports whether the record at an offset is late for at least one of the final windows that end in

@@ -86,7 +86,7 @@ func (size *Size) skipBeforeFirstStages(s *shard) {
 			continue
 		}
 		begins, through := stages.SkipAtFirstStart(s.plan.Windows, history.Begins, p.input.completeFrom)
-		if through <= s.committedThrough {
+		if through <= max(s.committedThrough, s.leadInThrough) {
 			continue
 		}
 		s.skipThrough(through)
@@ -95,10 +95,18 @@ func (size *Size) skipBeforeFirstStages(s *shard) {
 }
 
 // skipThrough makes the windows up to a time final without writing them. The shard must not have read any record.
+// If it has counters or gauges, these windows stay open as their lead-in.
 func (s *shard) skipThrough(through int64) {
-	s.committedThrough = through
+	if s.plan.FollowsAcross {
+		s.leadInThrough = through
+	} else {
+		s.committedThrough = through
+	}
 	s.resetClosedThrough()
 	for _, p := range s.partitions {
+		if s.plan.FollowsAcross { // Release 0.9.0 knows no lead-in, and would write these windows.
+			s.warn(p, warned.Before(stream.WindowsUncertain, s.plan.EarliestOpenStart(through)))
+		}
 		p.skipped.through = through
 		p.idle.silence.from = through
 	}

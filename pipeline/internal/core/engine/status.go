@@ -190,7 +190,7 @@ func (s *shard) status(now int64) ShardStatus {
 		Need:        s.partitionCount,
 		Owned:       s.assignedCount,
 		Torn:        s.splitSince,
-		Closed:      s.closedThrough,
+		Closed:      max(s.closedThrough, s.leadInThrough),
 		Decided:     s.committedThrough,
 		Watermark:   s.watermark(now),
 		Due:         s.nextDueTime(),

@@ -131,6 +131,18 @@ func (p Opened) reachOfSample() int64 {
 	return stream.Plus(p.DifferenceGap, min(int64(hold), p.DifferenceGap))
 }
 
+// lookBack returns how long before its first window a new pipeline reads at least, in ns. That suffices for a series that
+// reports once an hour. With rate, such a series needs two samples, since a window without any repeats its last step.
+func (p Opened) lookBack() int64 {
+	switch {
+	case !p.FollowsAcross:
+		return 0
+	case slices.Contains(p.CarriedFunctions(), "rate"):
+		return 2 * 3600e9
+	}
+	return 3600e9
+}
+
 // has reports whether a function of the spec reads some kinds of accumulator.
 func (p Opened) has(wanted func(functions.Kind) bool) bool { return len(p.functionsOf(wanted)) > 0 }
 

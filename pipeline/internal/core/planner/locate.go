@@ -15,8 +15,9 @@ func (p *Plan) rules() checkpoint.Rules {
 		MaxFuture: p.parts.MaxFuture, MaxReplay: p.Spec.MaxReplay,
 		Shard: p.Shard, Sink: p.Sink, Timed: p.timed, Kind: p.Spec.Window.Kind(), ByPartition: p.Spec.Shard == spec.ShardPartition,
 		Carry: checkpoint.CarryRules{
-			Mark: p.parts.CarryMark, Reach: Open(p).reachOfSample(),
+			Mark: p.parts.CarryMark, Reach: Open(p).reachOfSample(), LookBack: Open(p).lookBack(),
 			Continues: Open(p).continuations, Baselines: Open(p).Baselines, MayAddFields: Open(p).mayAddFields,
+			CountsFirstSamples: Open(p).CountsFirstSamples(),
 		},
 		Identity: Open(p).Identity, Snapshots: p.parts.Snapshots.Enabled, LabelUnder: Open(p).LabelUnder, Lacks: Open(p).lacksOf,
 		Unique: Open(p).UniqueOf, Basis: Open(p).basisOf, Tables: Open(p).tableMarksOf,

@@ -57,7 +57,7 @@ type emitter struct {
 	names       nameBuffer     // holds the group values of results
 	unlisted    unlistedGroups // the rest of a window that is listed in pages
 	chooser     *chooser       // applies having and top; nil if the plan has neither
-	fitChecker  *fitChecker    // checks values against sink.types; nil if the plan has none
+	fitChecker  *fitChecker    // checks that the sink can hold the values; nil if it holds all
 
 	// results has the results of the commit, or of its current page. origins has an entry for each of them, and shares
 	// has the shares of one result after the other.
@@ -66,6 +66,8 @@ type emitter struct {
 	shares  []share
 	// listedElements is about how many values the arrays of the commit's results have.
 	listedElements int
+	// leadInResults counts the results of the commit that were dropped because they belong to a lead-in.
+	leadInResults int
 	// computedCount is the number of results, from the first one on, that have their values.
 	computedCount int
 	// These are the memory into which the Fields, Arrays and Aggregates of the results point.
@@ -136,6 +138,7 @@ func newEmitter(plan planner.Opened, tables *stateTables) emitter {
 func (em *emitter) begin() {
 	em.unlisted = unlistedGroups{}
 	em.listedElements = 0
+	em.leadInResults = 0
 	if em.chooser != nil {
 		em.chooser.leftOut = 0
 		em.chooser.leftOutWarnings = em.chooser.leftOutWarnings[:0]
@@ -180,6 +183,8 @@ type Emission struct {
 	Carry *carry.Table
 	// Warned has the times of the shard's bad records, if the plan continues series from window to window.
 	Warned warned.Ranges
+	// LeadInThrough is the end of the last window that only moves Carry on, and has no results. It may be None.
+	LeadInThrough int64
 }
 
 // Emit lists the results of a shard's windows that end in (from, to], in the order of their ends and then of their
@@ -281,9 +286,13 @@ func (s *Store) listWindow(partitions []*Panes, e Emission, end int64) {
 	s.emitter.inheritance.markNarrow(s.plan, e)
 
 	first := len(s.emitter.results)
+	isLeadIn := end <= e.LeadInThrough
 	end = min(end, s.emitter.cutoffTime) // a partial result covers only the time so far (see EmitOpen)
 	if e.Carry != nil {                  // the window also reads the series state, and moves it on
 		s.listCarriedWindow(e, start, end, st.sorted(&s.tables.groups))
+		if isLeadIn {
+			s.emitter.dropLeadIn(first)
+		}
 		s.ChooseResults(e, first)
 		return
 	}
@@ -293,6 +302,13 @@ func (s *Store) listWindow(partitions []*Panes, e Emission, end int64) {
 		return
 	}
 	s.listFirstPage(e, start, end) // all groups, unless there are so many that NextPage gets the rest
+}
+
+// dropLeadIn removes the results from the index first on, which must not have their values yet.
+func (em *emitter) dropLeadIn(first int) {
+	em.leadInResults += len(em.results) - first
+	em.results = em.results[:first]
+	em.origins = em.origins[:first]
 }
 
 // listResult adds the result of one group in the window from start to end. shares has the states of that group.

@@ -90,7 +90,7 @@ func (s *Store) LeftOutWarnings() []warned.Range {
 // Considered returns how many results have been listed or left out since ResetResults. Both count against the size of
 // a commit, which also limits the time that it takes to build one.
 func (s *Store) Considered() int {
-	n := len(s.emitter.results)
+	n := len(s.emitter.results) + s.emitter.leadInResults
 	if c := s.emitter.chooser; c != nil {
 		n += c.leftOut
 	}

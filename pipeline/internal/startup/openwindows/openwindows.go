@@ -129,8 +129,8 @@ func sizeAt(p *planner.Plan, index int, positions []checkpoint.Position) size {
 	for i := range positions {
 		pos := positions[i].Sizes()[index]
 		z.positions = append(z.positions, pos)
-		if at, ok := z.closed[p.Shard(pos.Partition)]; !ok || pos.Checkpoint.Closed > at {
-			z.closed[p.Shard(pos.Partition)] = pos.Checkpoint.Closed
+		if at, ok := z.closed[p.Shard(pos.Partition)]; !ok || checkpoint.WritesAfter(&pos.Checkpoint) > at {
+			z.closed[p.Shard(pos.Partition)] = checkpoint.WritesAfter(&pos.Checkpoint)
 		}
 	}
 	return z
@@ -229,10 +229,11 @@ func fateText(fate checkpoint.Fate, one bool) (finding.Code, string) {
 func (z size) incomplete() (w windows) {
 	for _, pos := range z.positions {
 		written := int64(stream.None)
+		if k, err := checkpoint.DecodeCheckpoint(pos.Metadata, pos.Offset); err == nil {
+			written = checkpoint.WritesAfter(&k) // The windows of a lead-in are no loss.
+		}
 		if pos.Takeover != nil {
-			written = pos.Takeover.Closed
-		} else if k, err := checkpoint.DecodeCheckpoint(pos.Metadata, pos.Offset); err == nil {
-			written = k.Closed
+			written = max(written, pos.Takeover.Closed)
 		}
 		if spans := z.Spec.Window.Spans; spans != nil && spans.Overlap {
 			written = stream.None // An open span can begin, and lack records, before the end of a written one.

@@ -13,6 +13,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
@@ -36,7 +37,8 @@ func refuseToRepeat(ctx context.Context, c *check, sinks map[string]*written) er
 	twice := map[string]bool{}
 	for _, pos := range positions {
 		sink := c.plan.Sink(pos.Topic)
-		twice[sink] = twice[sink] || pos.Offset < pos.End.High && max(pos.Checkpoint.Closed, c.report.Sinks[sink].earliest) < sinks[sink].end
+		writesAfter := max(checkpoint.WritesAfter(&pos.Checkpoint), c.report.Sinks[sink].earliest)
+		twice[sink] = twice[sink] || pos.Offset < pos.End.High && writesAfter < sinks[sink].end
 	}
 	maps.DeleteFunc(sinks, func(sink string, w *written) bool { return !twice[sink] && !isAtWork(ctx, c, w) })
 	return repeated(c, sinks)

@@ -23,6 +23,7 @@ const (
 	reachOfClocks       = "clocks may differ by 5 s"
 	reachOfAhead        = "a record that was ahead of the clock had begun a later window"
 	reachOfMaxGap       = "a series may be silent for max_gap"
+	reachOfLeadIn       = "a series looks back to records that are gone"
 	reachOfHeldRate     = "a series that is silent again keeps the rate of its step"
 	reachOfFormerMaxGap = "the window follows one that has continued under the former max_gap"
 	reachOfWithin       = "a duplicate may follow within unique.within"
@@ -213,6 +214,14 @@ func (s *script) causesOfLostState(start noticedStart) []cause {
 			held := longestHold(int64(s.spec.Window.Size), s.maxGap())
 			causes = append(causes, upTo(stream.WindowsUncertain, lastLostSample+s.maxGap()+held, reachOfHeldRate))
 		}
+	}
+	if keepsSeries && s.followsSeries() && hasLost && start.readsAfresh {
+		lookBack := s.maxGap()
+		if s.hasRate() {
+			lookBack += longestHold(int64(s.spec.Window.Size), s.maxGap())
+		}
+		lastLookingBack := max(start.lastBegun(), start.finalThrough) + min(lookBack, 2*3600*sec)
+		causes = append(causes, upTo(stream.StartEstimated, lastLookingBack, reachOfLeadIn))
 	}
 	if keepsSeries && start.changesSpec && hasLost { // The open windows may continue under the former max_gap.
 		causes = append(causes, upTo(stream.WindowsUncertain, start.lastBegun()+int64(s.spec.Window.Size), reachOfFormerMaxGap))

@@ -333,12 +333,12 @@ func (j *judge) heads(s *session, l *shardModel, offsets []engine.Offset) int64 
 			b.first, b.later = pos.Offset, l.arrivals(pos)
 			j.w.noteBirth(b.source)
 			l.skipped = max(l.skipped, pos.Checkpoint.Skipped)
-			l.closed = max(l.closed, pos.Checkpoint.Skipped)
-			l.covered = max(l.covered, pos.Checkpoint.Skipped)
+			l.closed = max(l.closed, finalAtStart(pos))
+			l.covered = max(l.covered, finalAtStart(pos))
 			// If the offsets are split over commits, the first committed-through can be the start of a partition that follows.
 			if slices.ContainsFunc(l.books, func(o *partitionModel) bool {
 				start, taken := s.taken[o.id]
-				return taken && !o.begun && start.Checkpoint.Skipped == closed
+				return taken && !o.begun && finalAtStart(start) == closed
 			}) {
 				l.closed, l.covered = max(l.closed, closed), max(l.covered, closed)
 			}
@@ -348,6 +348,11 @@ func (j *judge) heads(s *session, l *shardModel, offsets []engine.Offset) int64 
 		j.violate("V5: %s: committed-through went back from %s to %s", l.sink, j.w.clockTime(l.closed), j.w.clockTime(closed))
 	}
 	return closed
+}
+
+// finalAtStart returns the end of the last skipped window of a new position, leaving aside those of a lead-in.
+func finalAtStart(pos checkpoint.Position) int64 {
+	return min(pos.Checkpoint.Skipped, pos.Checkpoint.Closed)
 }
 
 // read judges the offsets that a commit passes.
@@ -392,7 +397,7 @@ func (j *judge) offset(l *shardModel, b *partitionModel, e *entry, letters *lett
 	case j.isDuplicate(l, b, o, letters):
 		n.Filtered++
 		n.Duplicate++
-	case l.skips(b, end):
+	case l.skips(b, end) && end <= l.closed:
 		j.w.reached[skippedRecord]++
 		n.Skipped++
 	case end <= l.closed:
@@ -405,6 +410,9 @@ func (j *judge) offset(l *shardModel, b *partitionModel, e *entry, letters *lett
 		b.refused = append(b.refused, o)
 		j.overflow(b, o, letters, n)
 		return
+	case l.isLeadIn(end): // The record moves its series on, and is in no result.
+		j.aggregate(l, b, e, &engine.Counts{})
+		n.Skipped++
 	default:
 		j.aggregate(l, b, e, n)
 	}
@@ -431,5 +439,8 @@ func (l *shardModel) skips(b *partitionModel, end int64) bool {
 	isLate := end <= l.written && b.done >= b.later
 	return end <= l.skipped && !isLate
 }
+
+// isLeadIn reports whether the open window with some end is computed only for the series state, and gets no result.
+func (l *shardModel) isLeadIn(end int64) bool { return end <= l.skipped }
 
 func (j *judge) size() int64 { return int64(j.s.spec.Window.Size) }

@@ -139,8 +139,9 @@ func (r *rollupJudge) located(s *session, positions []checkpoint.Position) {
 			if pos.Offset != all.Offset {
 				j.violate("%v: %s begins at %d, and the first size at %d", pos.Partition, l.sink, pos.Offset, all.Offset)
 			}
-			if r.w.script.loss != 0 && !pos.Committed && !l.follows { // another size may need earlier records
-				pos.Offset = max(pos.Offset, j.beginning(view, l.book(pos.Partition)))
+			othersMayNeedMore := r.w.script.loss != 0 || j.s.followsSeries() // Each size has a lead-in of its own.
+			if b := l.book(pos.Partition); othersMayNeedMore && !pos.Committed && !l.follows {
+				pos.Offset = max(pos.Offset, min(j.beginning(view, b), j.checkLeadIn(b, pos)))
 			}
 			if j.skipsForOldTopic(view, l, pos) {
 				if !l.follows {
@@ -161,10 +162,11 @@ func (r *rollupJudge) located(s *session, positions []checkpoint.Position) {
 func (j *sizeJudge) skipsForOldTopic(s *session, l *shardModel, pos checkpoint.Position) bool {
 	recreated := slices.ContainsFunc(l.books, func(b *partitionModel) bool { return j.w.anew[b.id.Topic] > 0 })
 	resumes := j.w.script.loss != 0 && !l.begun()
-	named := pos.Incomplete == pos.Checkpoint.Closed
+	skipped := checkpoint.WritesAfter(&pos.Checkpoint)
+	named := pos.Incomplete == skipped
 	// A size with an empty sink starts as a new pipeline does, and start: latest does not ask for these windows.
 	unwanted := !l.follows && j.s.spec.Start.Kind == spec.StartLatest
-	return recreated && resumes && j.s.snapshots != nil && (named || unwanted) && pos.Checkpoint.Closed <= j.s.pane(j.latestClock(s))+j.judge.size()
+	return recreated && resumes && j.s.snapshots != nil && (named || unwanted) && skipped <= j.s.pane(j.latestClock(s))+j.judge.size()
 }
 
 func (r *rollupJudge) commit(s *session, c *engine.Commit) (first map[stream.Partition]engine.Counts) {
@@ -329,11 +331,12 @@ func (r *rollupJudge) add(j *sizeJudge, view *session, part *engine.Commit) {
 			j.forgetHistory(l, before)
 		}
 		most := max(r.found[l.writtenKey()], l.last(), was)
-		if catchesUp := l.last() != none && first.closed-l.last() <= mostCaughtUp*j.judge.size(); !catchesUp {
-			most = max(most, first.closed)
+		firstWritesAfter := max(first.closed, first.skipped) // The first size may still be in its lead-in.
+		if catchesUp := l.last() != none && firstWritesAfter-l.last() <= mostCaughtUp*j.judge.size(); !catchesUp {
+			most = max(most, firstWritesAfter)
 		}
 		if trimmed { // The rollup may have to skip all windows that have begun.
-			most = max(most, j.endOfBegunWindows(view, l, first.closed))
+			most = max(most, j.endOfBegunWindows(view, l, firstWritesAfter))
 		}
 		if l.closed > most {
 			j.violate("%s begins at committed-through %s, should at %s at most", l.sink, j.w.clockTime(l.closed), j.w.clockTime(most))
@@ -347,8 +350,8 @@ func (r *rollupJudge) add(j *sizeJudge, view *session, part *engine.Commit) {
 	}
 }
 
-// endOfBegunWindows returns the end of the last window of a rollup that can have had a record by now. firstClosed is the
-// committed-through time of the first size.
+// endOfBegunWindows returns the end of the last window of a rollup that can have had a record by now. The first size
+// writes the windows that end after firstClosed.
 func (j *sizeJudge) endOfBegunWindows(s *session, l *shardModel, firstClosed int64) int64 {
 	latest := max(j.latestClock(s), firstClosed)
 	for _, b := range l.books {

@@ -25,12 +25,38 @@ func (j *judge) located(s *session, positions []checkpoint.Position) {
 			j.checkFollows(l, b, pos, j.mostSkipped(s, l, positions))
 			continue
 		}
-		if want := j.beginning(s, b); pos.Offset != want {
+		if want := min(j.beginning(s, b), j.checkLeadIn(b, pos)); pos.Offset != want {
 			j.violate("%v begins at %d, should at %d", pos.Partition, pos.Offset, want)
 		}
 	}
 	j.checkSkipped(s, positions)
 	j.checkCuts(s, positions)
+}
+
+// checkLeadIn checks that a new shard with counters or gauges computes the windows of an hour before its first one, unless
+// max_gap makes them useless. It returns the offset at which their records begin, which is the end of the log without any.
+func (j *judge) checkLeadIn(b *partitionModel, pos checkpoint.Position) int64 {
+	k := pos.Checkpoint
+	high := b.high(j.w.now)
+	isNew := !j.ledger(b.id).begun() && !j.hasOffsets(j.ledger(b.id))
+	if !j.s.followsSeries() || !isNew || k.Skipped == none {
+		return high
+	}
+	from := k.Closed + j.s.advance() - j.size()
+	least := min(max(j.size(), 3600*sec), j.s.maxGap())
+	most := max(j.size(), min(2*3600*sec, 2*j.s.maxGap())) + j.s.advance() // rate needs two samples, and windows are whole.
+	if lookBack := k.Skipped - k.Closed; lookBack < least || lookBack > most {
+		j.violate("%v looks back by %d s, and should by %d to %d s", b.id, lookBack/sec, least/sec, most/sec)
+	}
+	if j.s.timed(b.id.Topic) {
+		from -= max(int64(j.s.spec.MaxFuture), stream.UsualLead) + sec/1000
+	}
+	for o := b.begin(j.w.now); o < high; o++ {
+		if b.entries[o].stamp >= from {
+			return o
+		}
+	}
+	return high
 }
 
 // unwanted returns the end of the last window that the start of the spec leaves out for a partition, or none.
@@ -107,7 +133,7 @@ func (j *judge) checkSkipped(s *session, positions []checkpoint.Position) {
 		if pos.Committed || l.begun() || l.follows || l.closed != none {
 			continue
 		}
-		covered := pos.Checkpoint.Closed
+		covered := max(pos.Checkpoint.Closed, pos.Checkpoint.Skipped)
 		hasOldCommits := slices.ContainsFunc(l.books, func(b *partitionModel) bool { return b.replaced })
 		if hasOldCommits && pos.Partial != 0 { // Such a shard is not new, so it writes its windows with a warning.
 			covered = max(covered, pos.Partial)
@@ -115,7 +141,7 @@ func (j *judge) checkSkipped(s *session, positions []checkpoint.Position) {
 		if begun := j.startTime(s); j.begunByField(s, pos) && covered < j.s.pane(begun-1)+j.size() {
 			j.violate("%v: committed-through %s, and windows from before the start, %s, are not skipped", pos.Partition, j.w.clockTime(pos.Checkpoint.Closed), j.w.clockTime(begun))
 		}
-		if most := j.mostSkipped(s, l, positions); pos.Checkpoint.Closed > most {
+		if most := j.mostSkipped(s, l, positions); max(pos.Checkpoint.Closed, pos.Checkpoint.Skipped) > most {
 			j.violate("%v begins at %d with committed-through %s, should be %s at most", pos.Partition, pos.Offset, j.w.clockTime(pos.Checkpoint.Closed), j.w.clockTime(most))
 		}
 		b := l.book(pos.Partition)

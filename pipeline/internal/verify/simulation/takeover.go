@@ -163,6 +163,9 @@ func (j *judge) keepCounted(l *shardModel, b *partitionModel, counted map[*entry
 // skipLacking accepts that the new spec skips windows. checkCuts has judged that when the partitions were located.
 func (j *judge) skipLacking(s *session, l *shardModel) {
 	skipped := none
+	if !j.s.followsSeries() { // Such a spec has no use for the windows of a lead-in.
+		skipped = l.skipped
+	}
 	for _, b := range l.books {
 		if pos, ok := s.taken[b.id]; ok && pos.Takeover != nil {
 			skipped = max(skipped, pos.Incomplete)
@@ -174,7 +177,7 @@ func (j *judge) skipLacking(s *session, l *shardModel) {
 	if l.closed > l.skipped {
 		l.written = l.closed
 	}
-	l.skipped, l.closed, l.covered = skipped, skipped, max(l.covered, skipped)
+	l.skipped, l.closed, l.covered = max(l.skipped, skipped), skipped, max(l.covered, skipped)
 	l.windows = slices.DeleteFunc(l.windows, func(w *window) bool { return w.start+j.size() <= skipped })
 	clear(l.history)
 }

@@ -283,6 +283,9 @@ func (u *updatesJudge) stale() (left string) {
 				continue
 			}
 			for _, w := range l.windows {
+				if l.isLeadIn(w.start + int64(p.Window.Size)) {
+					continue
+				}
 				shown := int64(0)
 				for _, r := range t.of(w.start) {
 					shown += r.Count

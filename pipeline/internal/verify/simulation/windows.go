@@ -62,6 +62,10 @@ func (j *judge) emit(l *shardModel, results []stream.Result, closed int64) {
 // decideFinal judges the warnings and the values of a window that becomes final. Its results have to be the first ones
 // left. It returns the rest.
 func (j *judge) decideFinal(l *shardModel, w *window, results []stream.Result) []stream.Result {
+	if l.isLeadIn(w.start + j.size()) {
+		j.rememberAll(l, w)
+		return results
+	}
 	judged := j.clockWindow(w, results)
 	j.checkFinalWarnings(l, judged)
 	switch {

@@ -371,7 +371,7 @@ func (l *locator) liveCommittedThrough(ids []stream.Partition) int64 {
 	hasLivePipeline := false
 	for _, id := range ids {
 		if committed, ok := l.live[id]; ok {
-			committedThrough = max(committedThrough, committed.Closed) // Closed is that time, or None.
+			committedThrough = max(committedThrough, checkpoint.WritesAfter(&committed))
 			hasLivePipeline = true
 		}
 	}

@@ -18,6 +18,7 @@ import (
 
 const (
 	reachOfEstimate  = "reach: start-estimated after the last lost record, until the moment of the start"
+	reachOfLookBack  = "reach: start-estimated for the window that looks back to lost records at a new start"
 	reachOfMaxGap    = "reach: windows-uncertain for max_gap after a change of max_gap or an added counter"
 	reachOfBaselines = "reach: windows-uncertain for max_gap after series have started over"
 	reachOfNoSeries  = "reach: windows-uncertain for max_gap after any change, if some counter has no stored series yet"
@@ -130,6 +131,11 @@ func (o *operator) noteFaultsOfStart(s *shard, positions []checkpoint.Position) 
 	for size, all := range s.faults {
 		if hasLost && o.changesAnything() || o.has(mishap) || o.startsOnYoungTopic() {
 			all.noteWithReach(stream.StartEstimated, lastLost, now, reachOfEstimate)
+			if o.beginsLeadIn(positions, size) {
+				_, end := o.wanted.window(size, now)
+				lastLookingBack := min(max(end, now+hour), now+o.wanted.maxGap)
+				all.noteWithReach(stream.StartEstimated, lastLost, lastLookingBack, reachOfLookBack)
+			}
 		}
 		// aggrun cannot know that a mirror has all the rows of its original.
 		mayLackRows := hasLost || o.has(mishap) && o.mirrored != 0
@@ -151,6 +157,14 @@ func (o *operator) noteFaultsOfStart(s *shard, positions []checkpoint.Position) 
 			}
 		}
 	}
+}
+
+// beginsLeadIn reports whether one window size of a new shard reads records from before its first window, for its counters.
+func (o *operator) beginsLeadIn(positions []checkpoint.Position, size int) bool {
+	return !o.wanted.revisable && slices.ContainsFunc(positions, func(pos checkpoint.Position) bool {
+		sizes := pos.Sizes()
+		return !pos.Committed && size < len(sizes) && sizes[size].Checkpoint.Skipped > sizes[size].Checkpoint.Closed
+	})
 }
 
 // startsOnYoungTopic reports whether the worker starts with --start, and some topic has no record that is as old as the

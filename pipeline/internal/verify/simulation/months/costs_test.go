@@ -90,7 +90,9 @@ func (o *operator) justifySkip(size int, pos *checkpoint.Position) error {
 	if pos.Incomplete == stream.None {
 		return nil
 	}
-	isAgreed := size == days || o.flags.maySkip()
+	// The windows of a lead-in are open, but an earlier start has said that they will not be written.
+	wasSkippedBefore := pos.Committed && !pos.Added && pos.Incomplete <= o.judge.shardOf(pos.Partition).named[size].skipped
+	isAgreed := size == days || o.flags.maySkip() || wasSkippedBefore
 	if !o.isNewShard(pos) && (!o.causes.mayStop() || !isAgreed) {
 		return fmt.Errorf("windows to %s are skipped", moment(pos.Incomplete))
 	}
