@@ -48,6 +48,7 @@ func TestFaults(t *testing.T) {
 			continue
 		}
 		failed++
+		fmt.Printf("seed %d has failed, and its log is %s\n", o.script.seed, o.log)
 		// CI shows only the end of a long output, so the violations come after the tallies.
 		defer t.Errorf("seed %d: %d violations\n  %s\n%s  again: AGGRUN_FIRST_SEED=%[1]d AGGRUN_SEEDS=1 go test -count=1 -run TestFaults ./pipeline/kafka/faults\n  log: %[5]s",
 			o.script.seed, len(o.violations), list(o.violations), o.script, o.log)

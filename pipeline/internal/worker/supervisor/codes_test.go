@@ -289,7 +289,7 @@ func playRegistryError(t *testing.T, request string, code int, running bool) *wo
 	var armed atomic.Bool
 	joins := func() {
 		armed.Store(true)
-		w.Create(b.Topic, nil)
+		w.Create(b.Topic, map[string]string{"retention.ms": "-1"}) // Its sink may be created before its records, which are of 2023.
 		w.Feed(b, 50)
 	}
 	if !running {

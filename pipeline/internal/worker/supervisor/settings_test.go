@@ -25,6 +25,7 @@ func supersede(w *world.World, old *program.Process, change func(*spec.Pipeline)
 // A sink is renamed, and renamed back, while the old workers run on. Each window is in one of the two.
 func TestRenamedSinkTakesOver(t *testing.T) {
 	w := world.New(t, 3, world.FedTopics())
+	w.KeepForEver("src-a", "src-b") // The sinks may be created before the first records, which are of 2023.
 	workers := []*program.Process{program.Launch(w, nil, w.Plan(nil))}
 	for _, sink := range []string{"{topic}-stats", "{topic}-aggregated"} {
 		w.FeedAll(100, world.Sources...)
