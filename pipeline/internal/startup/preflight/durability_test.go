@@ -161,12 +161,15 @@ func TestNewTopicsHaveTheReplicasOfTheirSources(t *testing.T) {
 		source, usual, want int16
 		sink                string
 		refusal             *kerr.Error // of more than one replica
+		refusesDefault      bool
 	}{
-		"the source has more":    {source: 2, usual: 1, want: 2},
-		"the brokers have more":  {source: 1, usual: 2, want: -1},
-		"the spec wins":          {source: 2, usual: 1, want: 1, sink: "replication: 1"},
-		"a policy forbids it":    {source: 2, usual: 1, want: -1, refusal: kerr.PolicyViolation},
-		"too few brokers are up": {source: 2, usual: 1, want: -1, refusal: kerr.InvalidReplicationFactor},
+		"the source has more":        {source: 2, usual: 1, want: 2},
+		"the brokers have more":      {source: 1, usual: 2, want: -1},
+		"the brokers have even more": {source: 2, usual: 3, want: -1},
+		"a policy demands them":      {source: 2, usual: 1, want: 2, refusesDefault: true},
+		"the spec wins":              {source: 2, usual: 1, want: 1, sink: "replication: 1"},
+		"a policy forbids it":        {source: 2, usual: 1, want: -1, refusal: kerr.PolicyViolation},
+		"too few brokers are up":     {source: 2, usual: 1, want: -1, refusal: kerr.InvalidReplicationFactor},
 	} {
 		t.Run(name, world.Virtually(func(t *testing.T) {
 			w := world.New(t, 1, nil)
@@ -183,6 +186,8 @@ func TestNewTopicsHaveTheReplicasOfTheirSources(t *testing.T) {
 				asked := req.Topics[0].ReplicationFactor
 				if c.refusal != nil && asked > 1 {
 					answer.ErrorCode = c.refusal.Code
+				} else if c.refusesDefault && asked < 0 {
+					answer.ErrorCode = kerr.PolicyViolation.Code
 				} else if !req.ValidateOnly {
 					created.Store(answer.Topic, asked)
 					return nil, nil, false
@@ -192,13 +197,17 @@ func TestNewTopicsHaveTheReplicasOfTheirSources(t *testing.T) {
 				return resp, nil, true
 			})
 			log := program.MustRun(w, minuteSums("in", "aggregates: {n: increase(x)}, sink: {topic: out, "+c.sink+"}"))
-			for _, topic := range []string{"out", "p-dead-letter", "aggrun-state.g.p"} {
-				if got, _ := created.Load(topic); got != c.want {
-					t.Errorf("%s was created with replication %v, want %d", topic, got, c.want)
-				}
+			wants := map[string]int16{"out": c.want, "aggrun-state.g.p": c.want, "p-dead-letter": c.want}
+			if c.sink != "" {
+				wants["p-dead-letter"] = c.source // The settings of the sink do not apply to it.
 			}
-			if strings.Contains(log, "less durable than its sources") != (c.refusal != nil) {
-				t.Errorf("the log is:\n%s", log)
+			for topic, want := range wants {
+				if got, _ := created.Load(topic); got != want {
+					t.Errorf("%s was created with replication %v, want %d", topic, got, want)
+				}
+				if strings.Contains(log, topic+" is less durable than its sources") != (c.refusal != nil) {
+					t.Errorf("for %s, the log is:\n%s", topic, log)
+				}
 			}
 		}))
 	}

@@ -61,7 +61,7 @@ func SinkTemplatesToTry(ctx context.Context, brokers Cluster, p spec.Pipeline, d
 }
 
 // ReplicationsToTry returns the replication factors to try for a new state or dead-letter topic, the best first. They
-// follow the rule for sinks. asked is sink.replication, and ofSources is the result of MostReplicas.
+// follow the rule for sinks. asked is like sink.replication, and ofSources is the result of MostReplicas.
 func ReplicationsToTry(ctx context.Context, brokers Cluster, name string, asked, ofSources int) ([]int, error) {
 	if asked > 0 || ofSources <= 1 {
 		return []int{asked}, nil

@@ -46,9 +46,19 @@ func StateConfigsToTry() []map[string]string {
 // checkNewStateTopic asks the brokers which state topic they would create. If they do not say, for example because plan
 // lacks the permission to create topics, the worker finds out when it creates the topic.
 func (c *check) checkNewStateTopic(ctx context.Context, name string) error {
+	replications, err := ReplicationsToTry(ctx, c.cluster, name, c.plan.Spec.Sink.Replication, MostReplicas(&c.report))
+	if err != nil {
+		return ctx.Err()
+	}
 	var refusal error
 	for _, config := range StateConfigsToTry() {
-		s, err := c.cluster.ValidateCreation(ctx, name, cluster.NewTopic(1, c.plan.Spec.Sink.Replication, config))
+		var s cluster.Settings
+		for _, replication := range replications {
+			s, err = c.cluster.ValidateCreation(ctx, name, cluster.NewTopic(1, replication, config))
+			if !RefusesTemplate(s.Err) {
+				break
+			}
+		}
 		if cluster.RefusesSetting(s.Err) {
 			refusal = s.Err
 			continue

@@ -105,9 +105,9 @@ func (c *creator) createSinksOf(
 // lessDurable returns the warning of a topic that was created after the cluster had refused the wanted settings.
 func lessDurable(name, wanted string, refusal error) finding.Finding {
 	f := finding.New(finding.SinkInvalid, "Topic %s is less durable than its sources, because the cluster has refused to "+
-		"create it with %s. Raise its retention.ms and its replication factor as far as the cluster allows.", name, wanted)
+		"create it with %s. Raise these settings as far as the cluster allows.", name, wanted)
 	f.Severity = finding.Warning
-	return f.Titled("A new sink is less durable than its sources").On(name).With("sink", name, "error", refusal)
+	return f.Titled("A new topic is less durable than its sources").On(name).With("sink", name, "error", refusal)
 }
 
 // checkNewSink returns warnings if the settings that a new topic actually has will delete or reject results. wanted is
@@ -141,24 +141,29 @@ func (c *creator) createDeadLetter(ctx context.Context) error {
 	if missing, errs := c.work.Cluster.Missing(ctx, []string{name}); len(missing) == 0 {
 		return errs[name] // a topic that exists can be written without permission to describe its settings
 	}
-	_, err := c.createOwnTopic(ctx, name, nil)
+	_, err := c.createOwnTopic(ctx, name, -1, nil)
 	return err
 }
 
-// createOwnTopic creates the dead-letter topic or the state topic, with one partition and as many replicas as a sink gets.
-func (c *creator) createOwnTopic(ctx context.Context, name string, config map[string]string) (cluster.Settings, error) {
-	replications, err := preflight.ReplicationsToTry(ctx, c.work.Cluster, name, c.plan.Spec.Sink.Replication, int(c.sourceReplicas.Load()))
+// createOwnTopic creates the dead-letter topic or the state topic, with one partition. asked is like sink.replication.
+func (c *creator) createOwnTopic(ctx context.Context, name string, asked int, config map[string]string) (cluster.Settings, error) {
+	replications, err := preflight.ReplicationsToTry(ctx, c.work.Cluster, name, asked, int(c.sourceReplicas.Load()))
 	if err != nil {
 		return cluster.Settings{}, err
 	}
+	var refusal error
 	for _, replication := range replications {
 		created, errs := c.createTopics(ctx, []string{name}, cluster.NewTopic(1, replication, config))
-		err = errs[name]
-		if !preflight.RefusesTemplate(err) {
-			return created[name], err
+		if errs[name] == nil && refusal != nil {
+			wanted := fmt.Sprint("replication ", replications[0])
+			preflight.Tell(c.work.Problems, []finding.Finding{lessDurable(name, wanted, refusal)})
 		}
+		if !preflight.RefusesTemplate(errs[name]) {
+			return created[name], errs[name]
+		}
+		refusal = errs[name]
 	}
-	return cluster.Settings{}, err
+	return cluster.Settings{}, refusal
 }
 
 // mostCreated limits the number of partitions in one CreateTopics request, because brokers reject very large requests.

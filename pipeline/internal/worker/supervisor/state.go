@@ -49,7 +49,7 @@ func (c *creator) createStateTopic(ctx context.Context) (requested map[string]st
 			name, missing[name])
 	}
 	for _, config := range preflight.StateConfigsToTry() {
-		settings, err = c.createOwnTopic(ctx, name, config)
+		settings, err = c.createOwnTopic(ctx, name, c.plan.Spec.Sink.Replication, config)
 		if cluster.RefusesSetting(err) {
 			continue
 		}
