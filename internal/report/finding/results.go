@@ -30,7 +30,7 @@ var warningsFromStarts = []resultWarning{
 	{WindowsOldTable, "The window's earlier records have the values from before an edit of a lookup table.", "Check whether the edit concerned these records. To make an edit take effect at an exact time, use `since` and add the row in advance."},
 	{ValuesMissing, "A result field was added while the window was open, and is null in it.", "You can rely on the other fields. Later windows have the new one."},
 	{RepeatsMissed, "Retention has removed records that `unique` needed, or the registry has lost their schema, so their duplicates may have been counted. It lasts for `unique.within` after the loss.", "Make the source's retention cover `unique.within` as well as the replay."},
-	{WindowsUncertain, "The window is next to a change whose effect on it cannot be known.", "Check for a recent change of the spec, a resume without offsets or an upgrade. A backfill usually clears the warning."},
+	{WindowsUncertain, "The window is next to a change, or to a late sample from before the start, whose effect on it cannot be known.", "Check for a recent change of the spec, a resume without offsets or an upgrade. A backfill usually clears the warning."},
 	{StageRewritten, "The first stage has replaced, withdrawn or overlapped some of the results that the window had counted.", "Backfill the second stage. If the first has changed its groups or its window size, backfill both with `--overwrite --withdraw`."},
 	{StageNotFollowed, "The window was closed without the commits of some shards of the first stage, whose results may have come too late.", "Run both stages with the same `--group`, grant the permissions that `aggrun acls` prints, and backfill the second stage."},
 }

@@ -52,6 +52,53 @@ func TestEndToEndCounterInASecondStage(t *testing.T) {
 	}
 }
 
+// The first stage begins too late for the second to find both meters before its first day. The meter b must not pass for a
+// new one under baseline: zero.
+func TestEndToEndSecondStageCannotLookBack(t *testing.T) {
+	for _, c := range []struct {
+		start, baseline string
+		want            []float64
+	}{
+		{"2025-12-02T00:00:00Z", "first", []float64{46, 46, 48, 48}},
+		{"2025-12-01T23:40:00Z", "first", []float64{46, 48, 48, 48}},
+		{"2025-12-01T23:40:00Z", "zero", []float64{46, 46, 48, 48}},
+	} {
+		t.Run(c.start+" "+c.baseline, func(t *testing.T) {
+			s := meterStage(t)
+			s.Produce(s.twoMeters()...)
+			settings := "1d, group_by: g, baseline: " + c.baseline
+			s.others = strings.Replace(stageOf("all", "10m", settings), "sum(total)", "increase(total)", 1)
+			s.deploy("start: "+c.start, "window: 10m", "aggregates: {total: last(x)}")
+			s.wantFirstDayMarked("all", c.want...)
+		})
+	}
+}
+
+// The first run closes 1 December at noon, so the series state never gets the readings of that afternoon.
+func TestEndToEndLateReadingsOfALeadIn(t *testing.T) {
+	s := meterStage(t)
+	readings := s.hourlyMeter("a", december(1, 0).Add(30*time.Minute), december(4, 2))
+	s.set("start: 2025-12-02", "aggregates: {total: increase(x)}")
+	s.Produce(readings[:12]...)
+	s.work("--close-open")
+	s.Produce(readings[12:]...)
+	s.work("")
+	s.wantFirstDayMarked("1d", 48, 72)
+}
+
+// wantFirstDayMarked checks the totals in a sink, of which only those of 2 December may carry a warning, and have to.
+func (s *auditStage) wantFirstDayMarked(sink string, totals ...float64) {
+	s.T.Helper()
+	if got := s.latestTotals(sink); !slices.Equal(got, totals) {
+		s.T.Errorf("the days have %v, want %v", got, totals)
+	}
+	for _, r := range s.resultsOf(sink) {
+		if r.isMarked != r.start.Equal(december(2, 0)) {
+			s.T.Errorf("got %+v, want a warning on the first day only", r)
+		}
+	}
+}
+
 func TestEndToEndCounterIsRemovedBeforeTheFirstWindow(t *testing.T) {
 	s := meterStage(t)
 	s.fillHours(december(1, 0), december(1, 12))
@@ -72,25 +119,23 @@ func (s *auditStage) hourlyMeter(meter string, from, to time.Time) []*kgo.Record
 	return readings
 }
 
-// The log begins at 23:50, so what is left of the day before the first result has no reading of the meter b.
-func TestEndToEndMeterIsNotNewAfterTruncatedLeadIn(t *testing.T) {
-	s := meterStage(t)
+// twoMeters returns the readings of the meter a at ten to each hour, and of the meter b at half past.
+func (s *auditStage) twoMeters() []*kgo.Record {
 	readings := slices.Concat(
 		s.hourlyMeter("a", december(1, 0).Add(50*time.Minute), december(4, 2)),
 		s.hourlyMeter("b", december(1, 0).Add(30*time.Minute), december(4, 2)))
 	slices.SortFunc(readings, func(a, b *kgo.Record) int { return a.Timestamp.Compare(b.Timestamp) })
-	s.Produce(readings...)
+	return readings
+}
+
+// The log begins at 23:50, so what is left of the day before the first result has no reading of the meter b.
+func TestEndToEndMeterIsNotNewAfterTruncatedLeadIn(t *testing.T) {
+	s := meterStage(t)
+	s.Produce(s.twoMeters()...)
 	s.removeOlderThan(s.Prefix+"in", december(1, 23).Add(50*time.Minute))
 	s.set("source: {topics: MY-in, format: json}", "baseline: zero", "aggregates: {total: increase(x)}")
 	s.work("--complete-from 2025-12-02T00:00:00Z") // Without the flag, all results of so short a log are marked.
-	if got := s.latestTotals("1d"); !slices.Equal(got, []float64{46, 46, 48, 48}) {
-		t.Errorf("the days have %v, want 46 and 48 for each meter", got)
-	}
-	for _, r := range s.resultsOf("1d") {
-		if r.isMarked != r.start.Equal(december(2, 0)) {
-			t.Errorf("got %+v, want a warning on the first day only", r)
-		}
-	}
+	s.wantFirstDayMarked("1d", 46, 46, 48, 48)
 }
 
 func october(day int) time.Time { return time.Date(2025, 10, day, 0, 30, 0, 0, time.UTC) }
@@ -141,6 +186,20 @@ func TestEndToEndMeterIsEditedDuringItsLeadIn(t *testing.T) {
 			s.work("")
 			s.wantNovember(30*48-2, true)
 		})
+	}
+}
+
+func TestEndToEndMeterIsRemovedAfterItsLeadInHasLostRecords(t *testing.T) {
+	s, later := monthlyStage(t)
+	s.work("--complete-from 2025-10-14T00:00:00Z")
+	s.Produce(later[:5*24]...)
+	s.work("")
+	s.removeOlderThan(s.Prefix+"in", october(18))
+	s.deploy("group_by: []", "aggregates: {total: count(x)}")
+	s.Produce(later[5*24:]...)
+	s.work("")
+	if got := s.latestTotals("1mo"); !slices.Equal(got, []float64{30 * 24}) {
+		t.Errorf("the months have %v readings, want only those of November", got)
 	}
 }
 

@@ -13,7 +13,7 @@ func TestAddedCounterGivesLaterWindowsAWarning(t *testing.T) {
 	var r Rules
 	r.Windows = stream.Windows{Size: 10, Advance: 10}
 	r.Carry.Mark = 1
-	r.Carry.Reach = 1000
+	r.Carry.LeadIn.Reach = 1000
 	for _, isAdded := range []bool{true, false} {
 		pos := Position{Offset: 5, commit: &foundCommit{}}
 		pos.commit.Largest = 100

@@ -58,11 +58,8 @@ func (c *Checkpoint) FirstSample() int64 {
 
 // CarryRules are what Locate has to know about the carry of a plan. They are zero if it has none.
 type CarryRules struct {
-	Mark CarryMark
-	// Reach is a duration: for how long after a sample the results of its series depend on it.
-	Reach int64
-	// LookBack is a duration: the least lead-in of a new shard (leadin.go). It is 0 if no function follows a series.
-	LookBack int64
+	Mark   CarryMark
+	LeadIn LeadIn
 	// CountsFirstSamples says that a counter can count from 0 if it appears after the first window that is read.
 	CountsFirstSamples bool
 	// Continues returns the plan's columns that continue a stored one. otherFields says that the version which stored it

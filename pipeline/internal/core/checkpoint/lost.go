@@ -56,11 +56,13 @@ func (r Rules) checkRecreated(
 ) error {
 	hasLongWindows := r.Snapshots // Short windows go on without the records of the old topic.
 	var gaps []gap
+	writesAfter := int64(stream.None)
 	for _, pos := range positions {
 		c := committed[pos.Partition]
 		k, _ := DecodeCheckpoint(c.Metadata, c.Offset) // ofEarlierTopic is false if this fails.
 		hadOpenWindows := k.Replay < c.Offset          // Replay is the first offset that an open window needs.
 		if hasLongWindows && c.Offset >= 0 && c.ofEarlierTopic() && hadOpenWindows {
+			writesAfter = max(writesAfter, WritesAfter(&k))
 			b := bounds[pos.Partition]
 			gaps = append(gaps, gap{
 				Partition:   pos.Partition,
@@ -82,7 +84,8 @@ func (r Rules) checkRecreated(
 
 	p := gaps[0].Partition
 	knownRecreated := o.Recreated[p.Topic] != 0
-	if !o.AcceptOffsets && !knownRecreated {
+	costsOnlyLeadIn := incompleteThrough <= writesAfter
+	if !o.AcceptOffsets && !knownRecreated && !costsOnlyLeadIn {
 		return stream.StopIn(p, "the group's offset belongs to another topic with this name, "+
 			"which happens after a failover to another cluster or when a topic is recreated. The current topic "+
 			"lacks the first records of the open windows, and their snapshots do not match its offsets. Either go "+

@@ -91,7 +91,7 @@ func (r Rules) committedThroughByShard(
 func (r Rules) decodeCommit(p stream.Partition, c Committed, acceptOffsets bool) (Checkpoint, error) {
 	k, err := DecodeCheckpoint(c.Metadata, c.Offset)
 	if err == nil {
-		if r.Carry.LookBack == 0 { // Without counters and gauges, the windows of a lead-in are of no use.
+		if r.Carry.LeadIn.Least == 0 { // Without counters and gauges, the windows of a lead-in are of no use.
 			k.Closed = WritesAfter(&k)
 		}
 		return k, r.mayTakeOver(k.Fingerprint)
@@ -137,7 +137,7 @@ func (r Rules) resume(p stream.Partition, c Committed, b Bounds, o Origin) (Posi
 			"has now", b.End.High, c.Offset)
 	}
 	neededRecordsGone := k.Replay < b.Start
-	if neededRecordsGone && !o.AcceptOffsets && !r.losesOnlyLeadIn(&k, c.Offset, b) {
+	if neededRecordsGone && !o.AcceptOffsets && !r.losesOnlyLeadIn(c, b) {
 		switch {
 		case whyNoSnapshot != "": // The commit has a snapshot that should have replaced them.
 			changed := r.changesSinceSnapshot(p, &k, o.KeepOpen)

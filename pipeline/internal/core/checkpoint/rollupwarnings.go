@@ -33,7 +33,7 @@ func (r Rules) shareDoubts(pos, other *Position, clock int64) {
 	r.warnBefore(pos, stream.WindowsUncertain, clock)
 	losesSeries := r.Carry.Mark != 0 && other.Takeover != nil
 	if losesSeries {
-		r.warnBefore(pos, stream.WindowsUncertain, warned.Later(clock, r.Carry.Reach))
+		r.warnBefore(pos, stream.WindowsUncertain, warned.Later(clock, r.Carry.LeadIn.Reach))
 	}
 	ranges, _ := other.Checkpoint.Warned()
 	if slices.ContainsFunc(ranges, func(w warned.Range) bool { return w.Warning.Has(stream.RepeatsMissed) }) {

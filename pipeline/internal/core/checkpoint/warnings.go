@@ -287,7 +287,7 @@ func (r Rules) warnOfSeries(pos *Position, finalThrough, clock int64) {
 	losesSeries := hasEarlierWindows && (r.startsSeriesOver(pos) || r.mayChangeMaxGap(pos))
 	if addsCounter || losesSeries {
 		lostBefore := max(finalThrough, r.begunBefore(pos, finalThrough, clock))
-		r.warnBefore(pos, stream.WindowsUncertain, warned.Later(lostBefore, r.Carry.Reach))
+		r.warnBefore(pos, stream.WindowsUncertain, warned.Later(lostBefore, r.Carry.LeadIn.Reach))
 	}
 	// Windows that continue from a snapshot keep a larger max_gap until they end. The next one inherits what their counters
 	// have concluded across longer pauses, such as the level before a glitch.

@@ -383,11 +383,6 @@ func (s *shard) isSkipped(p *partition, offset, windowEnd int64) bool {
 	return windowEnd <= s.skippedThrough() && !s.writtenWindows(p).IsLate(offset, windowEnd)
 }
 
-// isLeadIn reports whether the rows of a pane serve only the series state. They count as skipped, since no result has them.
-func (s *shard) isLeadIn(pane int64) bool {
-	return s.leadInThrough > s.committedThrough && s.plan.LastEnd(pane) <= s.leadInThrough
-}
-
 // isLateForAny reports whether the record at an offset is late for at least one of the final windows that end in
 // [firstEnd, lastEnd]. The skipped windows follow each other without a gap, so it is enough to look at both ends.
 func (s *shard) isLateForAny(p *partition, offset, firstEnd, lastEnd int64) bool {

@@ -240,6 +240,13 @@ func (s *shard) nextDueTime() int64 {
 	if end == stream.None {
 		return stream.None
 	}
+	if end <= s.leadInThrough { // These windows get no result.
+		firstStart := s.plan.EarliestOpenStart(s.leadInThrough)
+		if s.largestTime() < firstStart {
+			return stream.None
+		}
+		end = s.plan.LastEnd(firstStart)
+	}
 	return stream.Plus(end, s.wait.grace)
 }
 

@@ -68,6 +68,7 @@ func (p *Plan) compileCarry(compilers []*sourceCompiler) (errs spec.Errors) {
 	if p.parts.DifferenceGap = p.parts.MaxGap; Open(p).has(stream.IsDifference) {
 		p.parts.DifferenceGap = maxGapOf(p.Spec, p.parts.Windows, defaultDifferenceGap)
 	}
+	p.parts.LeadIn = checkpoint.LeadIn{Least: Open(p).leastLeadIn(), Reach: Open(p).reachOfSample()}
 	if len(p.Spec.Series) > 0 && !follows {
 		errs = append(errs, p.Spec.Errorf("series", "applies only to %s, which this pipeline does not use. Remove "+
 			"this setting, or use group_by to get one result per series", seriesFunctions))
@@ -131,9 +132,9 @@ func (p Opened) reachOfSample() int64 {
 	return stream.Plus(p.DifferenceGap, min(int64(hold), p.DifferenceGap))
 }
 
-// lookBack returns how long before its first window a new pipeline reads at least, in ns. That suffices for a series that
+// leastLeadIn returns how long before its first window a new pipeline reads at least, in ns. That suffices for a series that
 // reports once an hour. With rate, such a series needs two samples, since a window without any repeats its last step.
-func (p Opened) lookBack() int64 {
+func (p Opened) leastLeadIn() int64 {
 	switch {
 	case !p.FollowsAcross:
 		return 0

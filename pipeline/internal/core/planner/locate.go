@@ -15,7 +15,7 @@ func (p *Plan) rules() checkpoint.Rules {
 		MaxFuture: p.parts.MaxFuture, MaxReplay: p.Spec.MaxReplay,
 		Shard: p.Shard, Sink: p.Sink, Timed: p.timed, Kind: p.Spec.Window.Kind(), ByPartition: p.Spec.Shard == spec.ShardPartition,
 		Carry: checkpoint.CarryRules{
-			Mark: p.parts.CarryMark, Reach: Open(p).reachOfSample(), LookBack: Open(p).lookBack(),
+			Mark: p.parts.CarryMark, LeadIn: p.parts.LeadIn,
 			Continues: Open(p).continuations, Baselines: Open(p).Baselines, MayAddFields: Open(p).mayAddFields,
 			CountsFirstSamples: Open(p).CountsFirstSamples(),
 		},

@@ -53,6 +53,7 @@ type parts struct {
 	FollowsInside bool                 // sessions or spans have functions of series, over their own samples alone
 	FollowsAcross bool                 // it Carries for functions of series, and not only for window.empty
 	CarryMark     checkpoint.CarryMark // 0 unless it Carries
+	LeadIn        checkpoint.LeadIn
 	Snapshots     Snapshots
 
 	LettersAllLate bool // late records that will be revised are dead letters too, by which tests count them

@@ -24,6 +24,7 @@ const (
 	reachOfAhead        = "a record that was ahead of the clock had begun a later window"
 	reachOfMaxGap       = "a series may be silent for max_gap"
 	reachOfLeadIn       = "a series looks back to records that are gone"
+	reachOfSkipped      = "a series looks back to a record that was skipped"
 	reachOfHeldRate     = "a series that is silent again keeps the rate of its step"
 	reachOfFormerMaxGap = "the window follows one that has continued under the former max_gap"
 	reachOfWithin       = "a duplicate may follow within unique.within"
@@ -50,6 +51,22 @@ func (c cause) explains(warning stream.Warnings, window span) bool {
 // not show.
 func (w *world) noteRejection(id stream.Partition, warning stream.Warnings, times span) {
 	w.rejections[id] = append(w.rejections[id], cause{warnings: warning, times: times})
+}
+
+// noteSkippedSample notes that the series state lacks a record of a skipped window, with some event time.
+func (j *judge) noteSkippedSample(b *partitionModel, at int64) {
+	if j.s.followsSeries() {
+		reached := span{at, at + j.s.reachOfSample() + 1}
+		j.w.rejections[b.id] = append(j.w.rejections[b.id], cause{stream.WindowsUncertain, reached, reachOfSkipped})
+	}
+}
+
+// reachOfSample returns for how long the results of a series depend on one of its samples.
+func (s *script) reachOfSample() int64 {
+	if s.hasRate() {
+		return s.maxGap() + longestHold(int64(s.spec.Window.Size), s.maxGap())
+	}
+	return s.maxGap()
 }
 
 // checkCauses checks that each warning of a window has a cause.
@@ -125,14 +142,13 @@ func (w *world) longestWindowOfRollout() int64 {
 
 // causesIn returns causes in one partition, which include all those of a warning.
 func (j *judge) causesIn(b *partitionModel, warning stream.Warnings) []cause {
+	causes := slices.Clone(j.w.rejections[b.id])
 	if !warning.Has(stream.FromRecords) {
-		var causes []cause
 		for _, start := range j.w.starts[b.id] {
 			causes = append(causes, j.causesOfStart(start)...)
 		}
 		return causes
 	}
-	causes := slices.Clone(j.w.rejections[b.id])
 	for _, s := range slices.Compact(slices.Clone(j.w.scripts[:])) {
 		read := b.entries[:min(b.done, int64(len(b.entries)))]
 		causes = append(causes, j.causesOfRecords(s, b.id.Topic, read, warning)...)
@@ -216,11 +232,7 @@ func (s *script) causesOfLostState(start noticedStart) []cause {
 		}
 	}
 	if keepsSeries && s.followsSeries() && hasLost && start.readsAfresh {
-		lookBack := s.maxGap()
-		if s.hasRate() {
-			lookBack += longestHold(int64(s.spec.Window.Size), s.maxGap())
-		}
-		lastLookingBack := max(start.lastBegun(), start.finalThrough) + min(lookBack, 2*3600*sec)
+		lastLookingBack := max(start.lastBegun(), start.finalThrough) + min(s.reachOfSample(), 2*3600*sec)
 		causes = append(causes, upTo(stream.StartEstimated, lastLookingBack, reachOfLeadIn))
 	}
 	if keepsSeries && start.changesSpec && hasLost { // The open windows may continue under the former max_gap.

@@ -390,6 +390,10 @@ func (j *judge) offset(l *shardModel, b *partitionModel, e *entry, letters *lett
 	at := j.s.when(b.id.Topic, e)
 	raised := at > b.largest
 	end := j.s.pane(at) + j.size()
+	isSkipped := l.skips(b, end) && end <= l.closed
+	if isSkipped && j.passes(b.id.Topic, e) { // The worker may not know that it is a duplicate.
+		j.noteSkippedSample(b, at)
+	}
 	switch {
 	case !j.passes(b.id.Topic, e):
 		j.noteFiltered(raised)
@@ -397,7 +401,7 @@ func (j *judge) offset(l *shardModel, b *partitionModel, e *entry, letters *lett
 	case j.isDuplicate(l, b, o, letters):
 		n.Filtered++
 		n.Duplicate++
-	case l.skips(b, end) && end <= l.closed:
+	case isSkipped:
 		j.w.reached[skippedRecord]++
 		n.Skipped++
 	case end <= l.closed:

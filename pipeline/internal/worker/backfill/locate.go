@@ -170,7 +170,7 @@ func (l *locator) readHeads(ctx context.Context, ids []stream.Partition) (err er
 		return err
 	}
 	l.deletedBefore = checkpoint.DeletedTopics(l.rules, l.live, l.bounds)
-	l.found.carryReach = l.rules.Carry.Reach
+	l.found.carryReach = l.rules.Carry.LeadIn.Reach
 	return nil
 }
 

@@ -1,0 +1,46 @@
+package engine
+
+import (
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
+)
+
+// This file handles the lead-in of a new shard with counters or gauges: the skipped windows that it computes only for the
+// series state (checkpoint/leadin.go). If that state lacks one of their samples, the first results carry a warning.
+//
+// Times are event times in ns, and None is less than any other.
+
+// isLeadIn reports whether the rows of a pane serve only the series state. They count as skipped, since no result has them.
+func (s *shard) isLeadIn(pane int64) bool {
+	return s.leadInThrough > s.committedThrough && s.plan.LastEnd(pane) <= s.leadInThrough
+}
+
+// cutLeadIn is called at the first start of a second stage, for a partition that has no results from before some time.
+func (s *shard) cutLeadIn(p *partition, begins int64) {
+	if !s.plan.FollowsAcross || begins == stream.None {
+		return
+	}
+	firstStart := s.plan.EarliestOpenStart(max(s.committedThrough, s.leadInThrough))
+	firstClear := s.plan.LeadIn.FirstClear(s.plan.Windows, begins-1)
+	if firstClear <= firstStart {
+		return
+	}
+	if s.plan.CountsFirstSamples() { // As in checkpoint/leadin.go, a series must not pass for a new one.
+		s.committedThrough = max(s.committedThrough, s.leadInThrough)
+		s.resetClosedThrough()
+		firstClear = s.plan.LeadIn.FirstClear(s.plan.Windows, max(begins, firstStart)-1)
+	}
+	s.warn(p, warned.Before(stream.StartEstimated, firstClear))
+}
+
+// warnOfSkippedSample is called for a skipped row whose windows are final. If it is late for a lead-in, the series state
+// lacks it, and its growth would go to the first results.
+func (s *shard) warnOfSkippedSample(p *partition, eventTime int64) {
+	if !s.plan.FollowsAcross {
+		return
+	}
+	firstClear := s.plan.LeadIn.FirstClear(s.plan.Windows, eventTime)
+	if firstClear > s.plan.EarliestOpenStart(max(s.committedThrough, s.leadInThrough)) {
+		s.warn(p, warned.Range{Warning: stream.WindowsUncertain, From: eventTime, To: firstClear, Offset: warned.NotReplayed})
+	}
+}
