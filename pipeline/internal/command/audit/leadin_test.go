@@ -14,6 +14,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/commandtest"
+	"github.com/aggrun/aggrun/pipeline/records"
 )
 
 // This file checks that counters and gauges continue from their last samples before the start of a pipeline.
@@ -47,29 +48,36 @@ func TestEndToEndCounterInASecondStage(t *testing.T) {
 	s.fillHours(december(1, 0), december(5, 12))
 	s.others = strings.Replace(stageOf("all", "1h", "1d"), "sum(total)", "increase(total) / 3600", 1)
 	s.deploy("start: 2025-12-01T12:00:00Z", "window: 1h", "aggregates: {total: last(t)}")
-	if got := s.latestTotals("all"); !slices.Equal(got, []float64{24, 24, 24}) {
-		t.Errorf("the days have %v, want 24 each", got)
-	}
+	s.wantFirstDayMarked("all", "start-estimated", 24, 24, 24) // Another series may have last reported in the morning.
 }
 
 // The first stage begins too late for the second to find both meters before its first day. The meter b must not pass for a
 // new one under baseline: zero.
 func TestEndToEndSecondStageCannotLookBack(t *testing.T) {
 	for _, c := range []struct {
-		start, baseline string
-		want            []float64
+		start, baseline, flags string
+		want                   []float64
 	}{
-		{"2025-12-02T00:00:00Z", "first", []float64{46, 46, 48, 48}},
-		{"2025-12-01T23:40:00Z", "first", []float64{46, 48, 48, 48}},
-		{"2025-12-01T23:40:00Z", "zero", []float64{46, 46, 48, 48}},
+		{"2025-12-02T00:00:00Z", "first", "", []float64{46, 46, 48, 48}},
+		{"2025-12-02T00:00:00Z", "first", "--complete-from earliest", []float64{46, 46, 48, 48}},
+		{"2025-12-01T23:40:00Z", "first", "", []float64{46, 48, 48, 48}},
+		{"2025-12-01T23:40:00Z", "zero", "", []float64{46, 46, 48, 48}},
 	} {
-		t.Run(c.start+" "+c.baseline, func(t *testing.T) {
+		t.Run(c.start+" "+c.baseline+c.flags, func(t *testing.T) {
 			s := meterStage(t)
 			s.Produce(s.twoMeters()...)
 			settings := "1d, group_by: g, baseline: " + c.baseline
 			s.others = strings.Replace(stageOf("all", "10m", settings), "sum(total)", "increase(total)", 1)
-			s.deploy("start: "+c.start, "window: 10m", "aggregates: {total: last(x)}")
-			s.wantFirstDayMarked("all", c.want...)
+			s.set("start: "+c.start, "window: 10m", "aggregates: {total: last(x)}")
+			s.work(c.flags)
+			s.wantFirstDayMarked("all", "start-estimated", c.want...)
+			if c.baseline == "first" { // A backfill does not know better, so the audit finds the same values and warnings.
+				for _, result := range s.ask(fails, "--from 2025-12-02 --to 2025-12-04").results {
+					if !strings.Contains(brief(result), " equal ") {
+						t.Errorf("the audit finds %s", brief(result))
+					}
+				}
+			}
 		})
 	}
 }
@@ -83,18 +91,35 @@ func TestEndToEndLateReadingsOfALeadIn(t *testing.T) {
 	s.work("--close-open")
 	s.Produce(readings[12:]...)
 	s.work("")
-	s.wantFirstDayMarked("1d", 48, 72)
+	s.wantFirstDayMarked("1d", "windows-uncertain", 48, 72)
+}
+
+// An audit hides the records outside its range from the engine, which must not take them for late samples.
+func TestEndToEndRatesOfDisorderedRecordsPassTheAudit(t *testing.T) {
+	s := meterStage(t)
+	var readings []*kgo.Record
+	for i := range 120 {
+		at := december(2, 0).Add(time.Duration(i) * 30 * time.Second)
+		readings = append(readings, s.event(at, "a", i), s.event(at.Add(-45*time.Second), "b", i))
+	}
+	for _, r := range readings {
+		r.Partition = 0
+	}
+	s.Produce(readings...)
+	s.set("window: {size: 1m, grace: 1m}", "max_gap: 5m", "aggregates: {total: rate(x)}")
+	s.work("--close-open")
+	s.finds(passes, "--from 2025-12-02T00:30:00Z --to 2025-12-02T00:40:00Z", 20)
 }
 
 // wantFirstDayMarked checks the totals in a sink, of which only those of 2 December may carry a warning, and have to.
-func (s *auditStage) wantFirstDayMarked(sink string, totals ...float64) {
+func (s *auditStage) wantFirstDayMarked(sink, warning string, totals ...float64) {
 	s.T.Helper()
 	if got := s.latestTotals(sink); !slices.Equal(got, totals) {
 		s.T.Errorf("the days have %v, want %v", got, totals)
 	}
 	for _, r := range s.resultsOf(sink) {
-		if r.isMarked != r.start.Equal(december(2, 0)) {
-			s.T.Errorf("got %+v, want a warning on the first day only", r)
+		if r.isMarked != r.start.Equal(december(2, 0)) || r.isMarked && r.warnings != warning {
+			s.T.Errorf("got %+v, want %s on the first day only", r, warning)
 		}
 	}
 }
@@ -135,7 +160,7 @@ func TestEndToEndMeterIsNotNewAfterTruncatedLeadIn(t *testing.T) {
 	s.removeOlderThan(s.Prefix+"in", december(1, 23).Add(50*time.Minute))
 	s.set("source: {topics: MY-in, format: json}", "baseline: zero", "aggregates: {total: increase(x)}")
 	s.work("--complete-from 2025-12-02T00:00:00Z") // Without the flag, all results of so short a log are marked.
-	s.wantFirstDayMarked("1d", 46, 46, 48, 48)
+	s.wantFirstDayMarked("1d", "start-estimated", 46, 46, 48, 48)
 }
 
 func october(day int) time.Time { return time.Date(2025, 10, day, 0, 30, 0, 0, time.UTC) }
@@ -338,6 +363,7 @@ type seriesResult struct {
 	text     string
 	start    time.Time
 	isMarked bool
+	warnings string
 }
 
 // resultsOf returns the results in a sink by their time and group.
@@ -351,8 +377,8 @@ func (s *auditStage) resultsOf(sink string) map[string]seriesResult {
 		}
 		s.Must(json.Unmarshal(r.Value, &fields))
 		start := time.Unix(int64(fields.Time-fields.Size/2), 0)
-		isMarked := slices.ContainsFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == "aggrun-warnings" })
-		all[fmt.Sprint(start.Unix(), fields.G)] = seriesResult{string(r.Value), start, isMarked}
+		warnings := strings.Join(records.WarningsOf(r), ",")
+		all[fmt.Sprint(start.Unix(), fields.G)] = seriesResult{string(r.Value), start, warnings != "", warnings}
 	}
 	return all
 }

@@ -15,12 +15,17 @@ func (s *shard) isLeadIn(pane int64) bool {
 	return s.leadInThrough > s.committedThrough && s.plan.LastEnd(pane) <= s.leadInThrough
 }
 
+// firstWrittenStart returns where the next window that gets a result begins, or None if any window may.
+func (s *shard) firstWrittenStart() int64 {
+	return s.warnedNeededFrom(max(s.committedThrough, s.leadInThrough))
+}
+
 // cutLeadIn is called at the first start of a second stage, for a partition that has no results from before some time.
 func (s *shard) cutLeadIn(p *partition, begins int64) {
 	if !s.plan.FollowsAcross || begins == stream.None {
 		return
 	}
-	firstStart := s.plan.EarliestOpenStart(max(s.committedThrough, s.leadInThrough))
+	firstStart := s.firstWrittenStart()
 	firstClear := s.plan.LeadIn.FirstClear(s.plan.Windows, begins-1)
 	if firstClear <= firstStart {
 		return
@@ -30,17 +35,21 @@ func (s *shard) cutLeadIn(p *partition, begins int64) {
 		s.resetClosedThrough()
 		firstClear = s.plan.LeadIn.FirstClear(s.plan.Windows, max(begins, firstStart)-1)
 	}
-	s.warn(p, warned.Before(stream.StartEstimated, firstClear))
+	s.warn(p, warned.Before(stream.InputBeginsLater, firstClear))
 }
 
-// warnOfSkippedSample is called for a skipped row whose windows are final. If it is late for a lead-in, the series state
-// lacks it, and its growth would go to the first results.
-func (s *shard) warnOfSkippedSample(p *partition, eventTime int64) {
-	if !s.plan.FollowsAcross {
+// warnOfSkippedSample is called for a skipped row of a batch whose windows are final. If it is late for a lead-in, the series
+// state lacks it, and its growth would go to the first results.
+func (s *shard) warnOfSkippedSample(p *partition, b *stream.Batch, eventTime int64) {
+	isBackfill := b.Floor != nil // It has no late rows, and gives made-up times to those that it hides.
+	if !s.plan.FollowsAcross || isBackfill {
 		return
 	}
 	firstClear := s.plan.LeadIn.FirstClear(s.plan.Windows, eventTime)
-	if firstClear > s.plan.EarliestOpenStart(max(s.committedThrough, s.leadInThrough)) {
-		s.warn(p, warned.Range{Warning: stream.WindowsUncertain, From: eventTime, To: firstClear, Offset: warned.NotReplayed})
+	// A shard that has had to do without its lead-in has said so at its start.
+	saidAtStart := func(w stream.Warnings) bool { return p.warnings.ranges.Overlap(w, firstClear-1, firstClear) }
+	if firstClear <= s.firstWrittenStart() || saidAtStart(stream.StartEstimated) || saidAtStart(stream.InputBeginsLater) {
+		return
 	}
+	s.warn(p, warned.Range{Warning: stream.WindowsUncertain, From: eventTime, To: firstClear, Offset: warned.NotReplayed})
 }

@@ -338,7 +338,7 @@ func (s *shard) countFinalRow(p *partition, b *stream.Batch, r *record, at paneR
 	s.warnOfLateRow(p, b, int(at.row))
 	if s.isSkipped(p, r.Offset, s.plan.LastEnd(pane)) {
 		outcomes.Skipped++
-		s.warnOfSkippedSample(p, b.Times[at.row])
+		s.warnOfSkippedSample(p, b, b.Times[at.row])
 		return
 	}
 	outcomes.Late++

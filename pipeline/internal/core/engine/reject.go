@@ -205,7 +205,7 @@ func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection,
 		for k := range rows.Length() {
 			latest = max(latest, b.Times[rows.At(k)])
 		}
-		s.warnOfSkippedSample(p, latest)
+		s.warnOfSkippedSample(p, b, latest)
 		return
 	}
 

@@ -241,7 +241,7 @@ func (s *shard) nextDueTime() int64 {
 		return stream.None
 	}
 	if end <= s.leadInThrough { // These windows get no result.
-		firstStart := s.plan.EarliestOpenStart(s.leadInThrough)
+		firstStart := s.firstWrittenStart()
 		if s.largestTime() < firstStart {
 			return stream.None
 		}

@@ -42,8 +42,8 @@ const (
 	// InputStraddles marks a window with a boundary inside a window of the first stage. Users see it as WindowsUncertain,
 	// with a cause of its own.
 	InputStraddles
-	// InputBeginsLater marks a window that begins before the first result of a first stage whose commits are not known. Users
-	// see it as StartEstimated, with a cause of its own.
+	// InputBeginsLater marks a window that begins before the first result of a first stage whose commits are not known, or
+	// whose counters look back to before a first stage began. Users see it as StartEstimated, with a cause of its own.
 	InputBeginsLater
 
 	// A whole window has these only in a second stage, which inherits them from single results of the first.
@@ -111,7 +111,7 @@ var aliases = []struct {
 }{
 	{BegunByOlderRelease, WindowsUncertain, "the pipeline was upgraded from a release that did not keep track of warnings"},
 	{InputStraddles, WindowsUncertain, "a window of the first stage crosses a boundary, and counts on only one side of it"},
-	{InputBeginsLater, StartEstimated, "nothing says whether the first stage has skipped windows before its first result"},
+	{InputBeginsLater, StartEstimated, "the first stage may have skipped windows before its first result"},
 	{InputValuesMissing, ValuesMissing, "some fields of the first stage's results have no value"},
 	{ValuesUnfit, ValuesMissing, "a value is infinite or does not fit its type in sink.types, or a list or an array is too large"},
 	{RowsUnexpected, UnexpectedValues, "some records of the result do not meet the conditions in expect"},

@@ -57,7 +57,7 @@ func (w *world) noteRejection(id stream.Partition, warning stream.Warnings, time
 func (j *judge) noteSkippedSample(b *partitionModel, at int64) {
 	if j.s.followsSeries() {
 		reached := span{at, at + j.s.reachOfSample() + 1}
-		j.w.rejections[b.id] = append(j.w.rejections[b.id], cause{stream.WindowsUncertain, reached, reachOfSkipped})
+		j.w.skippedSamples[b.id] = append(j.w.skippedSamples[b.id], cause{stream.WindowsUncertain, reached, reachOfSkipped})
 	}
 }
 
@@ -142,13 +142,14 @@ func (w *world) longestWindowOfRollout() int64 {
 
 // causesIn returns causes in one partition, which include all those of a warning.
 func (j *judge) causesIn(b *partitionModel, warning stream.Warnings) []cause {
-	causes := slices.Clone(j.w.rejections[b.id])
 	if !warning.Has(stream.FromRecords) {
+		causes := slices.Clone(j.w.skippedSamples[b.id])
 		for _, start := range j.w.starts[b.id] {
 			causes = append(causes, j.causesOfStart(start)...)
 		}
 		return causes
 	}
+	causes := slices.Clone(j.w.rejections[b.id])
 	for _, s := range slices.Compact(slices.Clone(j.w.scripts[:])) {
 		read := b.entries[:min(b.done, int64(len(b.entries)))]
 		causes = append(causes, j.causesOfRecords(s, b.id.Topic, read, warning)...)

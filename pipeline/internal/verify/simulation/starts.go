@@ -12,8 +12,9 @@ import (
 
 // past has what the judges of all window sizes have to remember of a schedule in order to judge warnings.
 type past struct {
-	starts     map[stream.Partition][]noticedStart
-	rejections map[stream.Partition][]cause // the rejections that the logs alone do not show
+	starts         map[stream.Partition][]noticedStart
+	rejections     map[stream.Partition][]cause // the rejections that the logs alone do not show
+	skippedSamples map[stream.Partition][]cause // the samples that have come after their skipped windows were final
 	// deletedLogs has the entries of the partitions whose topics were deleted after the pipeline had begun to read them.
 	deletedLogs map[stream.Partition][]entry
 
@@ -32,6 +33,7 @@ type past struct {
 func newPast() past {
 	return past{
 		starts:            map[stream.Partition][]noticedStart{},
+		skippedSamples:    map[stream.Partition][]cause{},
 		rejections:        map[stream.Partition][]cause{},
 		deletedLogs:       map[stream.Partition][]entry{},
 		committedBy:       map[stream.Partition]int{},

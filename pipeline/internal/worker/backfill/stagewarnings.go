@@ -198,7 +198,7 @@ func (in *earlierStages) warnPartitions(partitions map[stream.Partition]*scanned
 	}
 }
 
-// missingIn returns the times for which a first stage has skipped results, and the scan has found none.
+// missingIn returns the warnings of the times for which a first stage has skipped results, and the scan has found none.
 func (in *earlierStages) missingIn(standing *stages.Standing) []warned.Range {
 	var missing []warned.Range
 	for shard, history := range standing.History.ByShard {
@@ -209,6 +209,10 @@ func (in *earlierStages) missingIn(standing *stages.Standing) []warned.Range {
 				r.From = stages.ResultsAfter(standing.Size(), r.From)
 				r.To = stages.ResultsAfter(standing.Size(), r.To)
 				missing = append(missing, r)
+				if r.From == stream.None && in.plan.FollowsAcross { // Counters and gauges cannot look back any further.
+					firstClear := in.plan.LeadIn.FirstClear(in.plan.Windows, r.To-1)
+					missing = append(missing, warned.Before(stream.InputBeginsLater, firstClear))
+				}
 			}
 		}
 	}
