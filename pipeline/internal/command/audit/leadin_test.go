@@ -82,6 +82,23 @@ func TestEndToEndSecondStageCannotLookBack(t *testing.T) {
 	}
 }
 
+// The flag does not give the first stage results from before it, but a backfill from the day before does.
+func TestEndToEndBackfillLetsASecondStageLookBack(t *testing.T) {
+	s := meterStage(t)
+	s.Produce(s.twoMeters()...)
+	s.others = strings.Replace(stageOf("all", "10m", "1d, group_by: g"), "sum(total)", "increase(total)", 1)
+	s.deploy("start: 2025-12-02", "window: 10m", "aggregates: {total: last(x)}")
+	s.backfill("--from 2025-12-02 --to 2025-12-04 --overwrite --complete-from 2025-12-02")
+	s.wantFirstDayMarked("all", "start-estimated", 46, 46, 48, 48)
+
+	s.backfill("--from 2025-12-01 --to 2025-12-04 --overwrite --complete-from 2025-12-01")
+	for _, r := range s.resultsOf("all") {
+		if r.start.Equal(december(2, 0)) && (r.isMarked || !strings.Contains(r.text, `"total":48`)) {
+			t.Errorf("got %+v, want 48 without a warning", r)
+		}
+	}
+}
+
 // The first run closes 1 December at noon, so the series state never gets the readings of that afternoon.
 func TestEndToEndLateReadingsOfALeadIn(t *testing.T) {
 	s := meterStage(t)

@@ -46,7 +46,7 @@ func (r Rules) shareDoubts(pos, other *Position, clock int64) {
 func inheritedWarnings(k *Checkpoint) string {
 	stored, _ := warned.DecodeSection(k.Sections[SectionWarnings])
 	ranges := stored.All()
-	inherited := stream.StartEstimated | stream.WindowsPartial | stream.FutureRecords
+	inherited := stream.StartEstimated | stream.InputBeginsLater | stream.WindowsPartial | stream.FutureRecords
 	if k.mayFollowEarlierTopic() {
 		inherited |= stream.BegunByOlderRelease
 	}

@@ -46,9 +46,12 @@ func (s *shard) warnOfSkippedSample(p *partition, b *stream.Batch, eventTime int
 		return
 	}
 	firstClear := s.plan.LeadIn.FirstClear(s.plan.Windows, eventTime)
+	if firstClear <= s.firstWrittenStart() {
+		return
+	}
 	// A shard that has had to do without its lead-in has said so at its start.
 	saidAtStart := func(w stream.Warnings) bool { return p.warnings.ranges.Overlap(w, firstClear-1, firstClear) }
-	if firstClear <= s.firstWrittenStart() || saidAtStart(stream.StartEstimated) || saidAtStart(stream.InputBeginsLater) {
+	if s.plan.CountsFirstSamples() && (saidAtStart(stream.StartEstimated) || saidAtStart(stream.InputBeginsLater)) {
 		return
 	}
 	s.warn(p, warned.Range{Warning: stream.WindowsUncertain, From: eventTime, To: firstClear, Offset: warned.NotReplayed})

@@ -169,36 +169,47 @@ func (in *earlierStages) warnPartitions(partitions map[stream.Partition]*scanned
 	}
 	in.inherited = nil
 
-	warnVouched := func(p *scannedPartition, r warned.Range) {
-		if in.vouchedFrom != nil {
-			r.To = min(r.To, *in.vouchedFrom)
-		}
-		p.warn(in.plan, r)
-	}
 	beginnings := in.beginningsOfInputs(partitions)
 	for id, p := range partitions {
 		standing := in.standingOf(id.Topic)
 		if standing != nil {
 			for _, missing := range in.missingIn(standing) {
 				if in.handover.hasBackfilled(id.Topic) {
-					warnVouched(p, missing)
-				} else {
-					p.warn(in.plan, missing)
+					missing = in.notVouchedFor(missing)
 				}
+				p.warn(in.plan, missing)
+				in.warnOfLookBack(p, missing)
 			}
 			in.warnOfUnwritten(p, standing)
 		}
 		if in.isDenied(id.Topic) {
-			warnVouched(p, warned.Before(stream.StageNotFollowed, warned.Farthest))
+			p.warn(in.plan, in.notVouchedFor(warned.Before(stream.StageNotFollowed, warned.Farthest)))
 		}
 		knowsBeginning := standing != nil && standing.History.KnowsBeginning()
 		if begins, ok := beginnings[inputOfShard{id.Topic, p.windows}]; ok && !knowsBeginning {
-			warnVouched(p, warned.Before(stream.StartEstimated, begins))
+			p.warn(in.plan, in.notVouchedFor(warned.Before(stream.StartEstimated, begins)))
 		}
 	}
 }
 
-// missingIn returns the warnings of the times for which a first stage has skipped results, and the scan has found none.
+// notVouchedFor returns the part of a range that is before the time of --complete-from.
+func (in *earlierStages) notVouchedFor(r warned.Range) warned.Range {
+	if in.vouchedFrom != nil {
+		r.To = min(r.To, *in.vouchedFrom)
+	}
+	return r
+}
+
+// warnOfLookBack is called for each time that lacks results of a first stage. If that is the time before the stage began, it
+// warns of the windows whose counters and gauges look back to it.
+func (in *earlierStages) warnOfLookBack(p *scannedPartition, missing warned.Range) {
+	if in.plan.FollowsAcross && missing.From == stream.None && missing.To != stream.None {
+		firstClear := in.plan.LeadIn.FirstClear(in.plan.Windows, missing.To-1)
+		p.warn(in.plan, warned.Before(stream.InputBeginsLater, firstClear))
+	}
+}
+
+// missingIn returns the times for which a first stage has skipped results, and the scan has found none.
 func (in *earlierStages) missingIn(standing *stages.Standing) []warned.Range {
 	var missing []warned.Range
 	for shard, history := range standing.History.ByShard {
@@ -209,10 +220,6 @@ func (in *earlierStages) missingIn(standing *stages.Standing) []warned.Range {
 				r.From = stages.ResultsAfter(standing.Size(), r.From)
 				r.To = stages.ResultsAfter(standing.Size(), r.To)
 				missing = append(missing, r)
-				if r.From == stream.None && in.plan.FollowsAcross { // Counters and gauges cannot look back any further.
-					firstClear := in.plan.LeadIn.FirstClear(in.plan.Windows, r.To-1)
-					missing = append(missing, warned.Before(stream.InputBeginsLater, firstClear))
-				}
 			}
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -108,6 +109,10 @@ func (p *Pipeline) describeWarned(sink string, window *spec.Window, e *warnedEpi
 		On(sink).With("sink", sink, "from", from, "to", to, "warnings", e.warnings.String())
 
 	const check = "Check these results before you rely on them. "
+	if e.warnings == stream.InputBeginsLater && planner.Open(p.Plan).FollowsAcross { // This stage alone would get the same results.
+		return f.Do("%s", check+"To give the counters and gauges their previous samples, backfill both stages in one command, "+
+			"from one window or two hours earlier, whichever is longer.")
+	}
 	if e.warnings.Shown() == stream.StartEstimated {
 		return f.Do(check+"If you know that the source has all their records from %s on, "+
 			"run the backfill command to write them again without the warning.", from).
