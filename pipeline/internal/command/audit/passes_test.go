@@ -183,7 +183,9 @@ func TestAuditOfTrustedInputs(t *testing.T) {
 			s.others = strings.Replace(with(stageOf("all", "1h", "1d"), "group_by: g"), "sum(total)", "delta(total)", 1)
 			s.deploy("window: 1h", "start: 2025-12-03T00:00:00Z")
 			s.says(passes, "--from 2025-12-04 --to 2025-12-05")
-			s.says(passes, "--from 2025-12-01 --to 2025-12-05 --window 1d", "trusted: MY-1h from earliest to 2025-12-03")
+			// The delta of 3 December lacks its previous sample, because there are no hours of the day before.
+			s.says(fails, "--from 2025-12-01 --to 2025-12-05 --window 1d", "results with start-estimated: 2")
+			s.says(passes, "--from 2025-12-01 --to 2025-12-05 --window 1d --allow start-estimated", "trusted: MY-1h from earliest to 2025-12-03")
 			s.says(fails, "--from 2025-12-02 --to 2025-12-05", "48 missing")
 		},
 		"a window that straddles the end is still open": func(s *auditStage) {
