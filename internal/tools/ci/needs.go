@@ -65,10 +65,10 @@ var (
 	failpoints = &need{"aggrun-failpoints", `go build -tags failpoints -o "$WORK/" ./cmd/aggrun; echo "export FAILPOINTS=$WORK/aggrun"`}
 	// OLD=PATH names another program.
 	older = &need{"older-release", `path=${OLD:-$(.ci/harness/release ` + lastRelease + `)}; echo "export OLD=$path"`}
-	// These are for the cases that depend on how 0.8.0, 0.7.0 or 0.6.0 behaves.
-	release08 = &need{"release-0.8", `path=$(.ci/harness/release ` + beforeArrays + `); echo "export OLD_0_8=$path"`}
-	release07 = &need{"release-0.7", `path=$(.ci/harness/release ` + beforeReviews + `); echo "export OLD_0_7=$path"`}
-	release06 = &need{"release-0.6", `path=$(.ci/harness/release ` + firstExport + `); echo "export OLD_0_6=$path"`}
+	// These are for the cases that depend on how 0.8.0, 0.7.0 or 0.6.0 behaves. They are not optimized, so nothing may time them.
+	release08 = &need{"release-0.8", `path=$(.ci/harness/release ` + beforeArrays + ` quick); echo "export OLD_0_8=$path"`}
+	release07 = &need{"release-0.7", `path=$(.ci/harness/release ` + beforeReviews + ` quick); echo "export OLD_0_7=$path"`}
+	release06 = &need{"release-0.6", `path=$(.ci/harness/release ` + firstExport + ` quick); echo "export OLD_0_6=$path"`}
 )
 
 // withRelease returns a command that runs another one with the program of an earlier release in $OLD.

@@ -232,8 +232,8 @@ var onKafka = []check{
 	sameSizes(check{name: "export-released", doc: "on a real PostgreSQL, the tables that releases have exported continue from their offsets", pace: computing},
 		onPostgres(391, `-run TestReleasedExport ./cmd/aggrun`)),
 	{
-		name: "export-speed", doc: "the export of a million results against plain upserts and release 0.6.0, its memory, and the delay of live results and early alerts; needs Linux", pace: alone, kafka: oneBroker, needs: []*need{aggrun, python, release06}, byChance: true,
-		full:     `go build -o "$WORK/" ./internal/tools/upserts; export UPSERTS=$WORK/upserts; set -f; python .ci/integrations/export/speed.py ${CHECKS:-}`,
+		name: "export-speed", doc: "the export of a million results against plain upserts and release 0.6.0, its memory, and the delay of live results and early alerts; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, byChance: true,
+		full:     `OLD_0_6=$(.ci/harness/release ` + firstExport + `); export OLD_0_6; go build -o "$WORK/" ./internal/tools/upserts; export UPSERTS=$WORK/upserts; set -f; python .ci/integrations/export/speed.py ${CHECKS:-}`,
 		onlyFull: "its verdict depends on what else the machine is doing",
 	},
 	script("readonly", ".ci/integrations/export/readonly.py", "audit and explain need only the printed ACLs and SELECT, change nothing, and work beside workers and backfills; full: also without each permission", "--days 1 quiet live", "").on(watchedKafka),
