@@ -258,13 +258,19 @@ func (s *auditStage) wantNovember(total float64, isMarked bool) {
 	}
 }
 
-// The truth is a pipeline that reads a complete copy of the source from its first record. The pipeline under test is
-// restarted at random times, of which some are before its first window.
-func TestEndToEndFirstResultsOfSeries(t *testing.T) {
+// A seed takes seconds on a real Kafka, so this test has only one for each kind of start.
+func TestEndToEndFirstResultsOfSeries(t *testing.T) { playFirstResults(t, 0, 4) }
+
+func TestFirstResultsOfSeries(t *testing.T) { playFirstResults(t, 4, testsize.Seeds(20, 200)) }
+
+// playFirstResults plays the seeds in [from, to). The truth is a pipeline that reads a complete copy of the source from its
+// first record. The pipeline under test is restarted at random times, of which some are before its first window.
+func playFirstResults(t *testing.T, from, to int) {
+	t.Helper()
 	t.Parallel()
-	for seed := range uint64(testsize.Seeds(20, 200)) {
+	for seed := from; seed < to; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			checkFirstResults(meterStage(t), seed)
+			checkFirstResults(meterStage(t), uint64(seed))
 		})
 	}
 }
