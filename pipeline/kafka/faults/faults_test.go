@@ -36,26 +36,28 @@ const atOnce = 32
 const every = 250
 
 func TestFaults(t *testing.T) {
-	began, all, failed := time.Now(), newTally(), 0
+	began, all := time.Now(), newTally()
+	var failed []outcome
 	seeds := append(regression, seedsFrom(number("AGGRUN_FIRST_SEED", 1), number("AGGRUN_SEEDS", uint64(testsize.Rounds(1, 10))))...)
 	var counted figures
 	for o := range played(seeds, &counted) {
 		all.add(o.count)
 		if all.numbers["seeds"]++; all.numbers["seeds"]%every == 0 {
-			fmt.Printf("%d of %d seeds in %v, %d with violations\n", all.numbers["seeds"], len(seeds), time.Since(began).Round(time.Second), failed)
+			fmt.Printf("%d of %d seeds in %v, %d with violations\n", all.numbers["seeds"], len(seeds), time.Since(began).Round(time.Second), len(failed))
 		}
 		if len(o.violations) == 0 {
 			continue
 		}
-		failed++
+		failed = append(failed, o)
 		fmt.Printf("seed %d has failed, and its log is %s\n", o.script.seed, o.log)
-		// CI shows only the end of a long output, so the violations come after the tallies.
-		defer t.Errorf("seed %d: %d violations\n  %s\n%s  again: AGGRUN_FIRST_SEED=%[1]d AGGRUN_SEEDS=1 go test -count=1 -run TestFaults ./pipeline/kafka/faults\n  log: %[5]s",
-			o.script.seed, len(o.violations), list(o.violations), o.script, o.log)
 	}
-	all.numbers["seeds with violations"] = failed
+	all.numbers["seeds with violations"] = len(failed)
 	fmt.Printf("%d seeds in %v\n%s", len(seeds), time.Since(began).Round(time.Second), all.String())
 	fmt.Printf("%v\n%v\n", &counted.allowances, &counted.falseAlarms)
+	for _, o := range failed { // These come last, because CI shows only the end of a long output.
+		t.Errorf("seed %d: %d violations\n  %s\n%s  again: AGGRUN_FIRST_SEED=%[1]d AGGRUN_SEEDS=1 go test -count=1 -run TestFaults ./pipeline/kafka/faults\n  log: %[5]s",
+			o.script.seed, len(o.violations), list(o.violations), o.script, o.log)
+	}
 }
 
 func number(name string, otherwise uint64) uint64 {
