@@ -81,7 +81,7 @@ func (o *outcomes) note(r *stream.Result, reason decision.Reason) {
 	if r.Warnings.Has(stream.TooManyGroups) {
 		o.crowded.add(r, periodOf(r))
 	}
-	if r.Warnings.Shown().Has(stream.StartEstimated) {
+	if r.Warnings.Has(stream.StartEstimated) {
 		o.estimated.add(r, periodOf(r))
 	}
 	if o.ids.plan.Spec.Window.Kind() == spec.KindSessions {

@@ -179,7 +179,7 @@ func (r *reporter) reportWarnedResults() {
 	codes := w.warnings.Codes()
 	message := "The backfill has written " + words.Plural(w.count, "result") + " between %s and %s with the " +
 		words.Noun(len(codes), "warning") + " " + strings.Join(codes, ", ") + "."
-	if w.warnings.Shown().Has(stream.StartEstimated) {
+	if w.warnings.Has(stream.StartEstimated) {
 		message += " Only an estimate says that these windows are complete, because the source has lost records or " +
 			"because it is not known where an earlier stage began. If you know from when the source has all its records, " +
 			"run the backfill again" + r.overwriteHint() + " and give that time with --complete-from."

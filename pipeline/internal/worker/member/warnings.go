@@ -110,8 +110,9 @@ func (p *Pipeline) describeWarned(sink string, window *spec.Window, e *warnedEpi
 
 	const check = "Check these results before you rely on them. "
 	if e.warnings == stream.InputBeginsLater && planner.Open(p.Plan).FollowsAcross { // This stage alone would get the same results.
-		return f.Do("%s", check+"To give the counters and gauges their previous samples, backfill both stages in one command, "+
-			"from one window or two hours earlier, whichever is longer.")
+		return f.Do("%s", check+"To give the counters and gauges their previous samples, backfill both stages in one command "+
+			"with --overwrite. Begin one window or two hours earlier, whichever is longer, and give that time to --complete-from "+
+			"too if the source is complete from then on.")
 	}
 	if e.warnings.Shown() == stream.StartEstimated {
 		return f.Do(check+"If you know that the source has all their records from %s on, "+
