@@ -3,6 +3,7 @@ package engine
 import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
+	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
 )
 
 // This file handles the lead-in of a new shard with counters or gauges: the skipped windows that it computes only for the
@@ -15,10 +16,11 @@ func (s *shard) isLeadIn(pane int64) bool {
 	return s.leadInThrough > s.committedThrough && s.plan.LastEnd(pane) <= s.leadInThrough
 }
 
+// writesAfter returns the time after which the windows end that the shard has yet to write, or None.
+func (s *shard) writesAfter() int64 { return max(s.committedThrough, s.leadInThrough) }
+
 // firstWrittenStart returns where the next window that gets a result begins, or None if any window may.
-func (s *shard) firstWrittenStart() int64 {
-	return s.warnedNeededFrom(max(s.committedThrough, s.leadInThrough))
-}
+func (s *shard) firstWrittenStart() int64 { return s.warnedNeededFrom(s.writesAfter()) }
 
 // cutLeadIn is called at the first start of a second stage, for a partition that has no results from before some time.
 func (s *shard) cutLeadIn(p *partition, begins int64) {
@@ -31,11 +33,23 @@ func (s *shard) cutLeadIn(p *partition, begins int64) {
 		return
 	}
 	if s.plan.CountsFirstSamples() { // As in checkpoint/leadin.go, a series must not pass for a new one.
-		s.committedThrough = max(s.committedThrough, s.leadInThrough)
+		s.committedThrough = s.writesAfter()
 		s.resetClosedThrough()
 		firstClear = s.plan.LeadIn.FirstClear(s.plan.Windows, max(begins, firstStart)-1)
 	}
 	s.warn(p, warned.Before(stream.InputBeginsLater, firstClear))
+}
+
+// warnOfSkippedRows calls warnOfSkippedSample for the latest of some rows. Without counters and gauges, it reads none of them.
+func (s *shard) warnOfSkippedRows(p *partition, b *stream.Batch, rows windows.Selection) {
+	if !s.plan.FollowsAcross {
+		return
+	}
+	latest := int64(stream.None)
+	for k := range rows.Length() {
+		latest = max(latest, b.Times[rows.At(k)])
+	}
+	s.warnOfSkippedSample(p, b, latest)
 }
 
 // warnOfSkippedSample is called for a skipped row of a batch whose windows are final. If it is late for a lead-in, the series

@@ -201,11 +201,7 @@ func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection,
 	offset := b.Offsets[rows.At(0)]
 	if s.isSkipped(p, offset, lastEnd) {
 		p.uncommitted.counts.Skipped += n
-		latest := int64(stream.None)
-		for k := range rows.Length() {
-			latest = max(latest, b.Times[rows.At(k)])
-		}
-		s.warnOfSkippedSample(p, b, latest)
+		s.warnOfSkippedRows(p, b, rows)
 		return
 	}
 

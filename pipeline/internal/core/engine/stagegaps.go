@@ -86,7 +86,7 @@ func (size *Size) skipBeforeFirstStages(s *shard) {
 			continue
 		}
 		begins, through := stages.SkipAtFirstStart(s.plan.Windows, history.Begins, p.input.completeFrom)
-		if through > max(s.committedThrough, s.leadInThrough) {
+		if through > s.writesAfter() {
 			s.skipThrough(through)
 			size.news.Skips = append(size.news.Skips, StageSkip{Topic: p.ID.Topic, Begins: begins, Sink: s.sink, Through: through})
 		}
