@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/spec"
@@ -60,14 +61,39 @@ func SinkTemplatesToTry(ctx context.Context, brokers Cluster, p spec.Pipeline, d
 	return all, nil
 }
 
-// ReplicationsToTry returns the replication factors to try for a new state or dead-letter topic, the best first. They
-// follow the rule for sinks. asked is like sink.replication, and ofSources is the result of MostReplicas.
-func ReplicationsToTry(ctx context.Context, brokers Cluster, name string, asked, ofSources int) ([]int, error) {
-	if asked > 0 || ofSources <= 1 {
-		return []int{asked}, nil
+// TryReplications calls create with the replication factors for a new state or dead-letter topic, the best first, until the
+// brokers accept one. They follow the rule for sinks. asked is like sink.replication, and ofSources is the result of
+// MostReplicas. It returns the last answer, and a warning if that is not for the best factor.
+func TryReplications(
+	ctx context.Context, brokers Cluster, name string, asked, ofSources int, create func(replication int) cluster.Settings,
+) (answer cluster.Settings, warnings []finding.Finding) {
+	replications := []int{asked}
+	if asked < 1 && ofSources > 1 {
+		defaults, err := defaultSettings(ctx, brokers, spec.Sink{Partitions: 1, Replication: asked}, []string{name})
+		if err != nil {
+			return cluster.Settings{Err: err}, nil
+		}
+		replications = replicationsAbove(defaults, asked, ofSources)
 	}
-	defaults, err := defaultSettings(ctx, brokers, spec.Sink{Partitions: 1, Replication: asked}, []string{name})
-	return replicationsAbove(defaults, asked, ofSources), err
+	for _, replication := range replications {
+		refusal := answer.Err
+		answer = create(replication)
+		if answer.Err == nil && refusal != nil {
+			warnings = append(warnings, LessDurable(name, fmt.Sprint("replication ", replications[0]), refusal))
+		}
+		if !RefusesTemplate(answer.Err) {
+			break
+		}
+	}
+	return answer, warnings
+}
+
+// LessDurable returns the warning of a topic that was created after the cluster had refused the wanted settings.
+func LessDurable(name, wanted string, refusal error) finding.Finding {
+	f := finding.New(finding.SinkInvalid, "Topic %s is less durable than its sources, because the cluster has refused to "+
+		"create it with %s. Raise these settings as far as the cluster allows.", name, wanted)
+	f.Severity = finding.Warning
+	return f.Titled("A new topic is less durable than its sources").On(name).With("sink", name, "error", refusal)
 }
 
 // replicationsAbove counts down from the replication factor of the sources to the one that the spec asks for. If that is

@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"strconv"
@@ -46,24 +47,19 @@ func StateConfigsToTry() []map[string]string {
 // checkNewStateTopic asks the brokers which state topic they would create. If they do not say, for example because plan
 // lacks the permission to create topics, the worker finds out when it creates the topic.
 func (c *check) checkNewStateTopic(ctx context.Context, name string) error {
-	replications, err := ReplicationsToTry(ctx, c.cluster, name, c.plan.Spec.Sink.Replication, MostReplicas(&c.report))
-	if err != nil {
-		return ctx.Err()
-	}
 	var refusal error
 	for _, config := range StateConfigsToTry() {
-		var s cluster.Settings
-		for _, replication := range replications {
-			s, err = c.cluster.ValidateCreation(ctx, name, cluster.NewTopic(1, replication, config))
-			if !RefusesTemplate(s.Err) {
-				break
-			}
+		validate := func(replication int) cluster.Settings {
+			s, err := c.cluster.ValidateCreation(ctx, name, cluster.NewTopic(1, replication, config))
+			s.Err = cmp.Or(err, s.Err)
+			return s
 		}
+		s, _ := TryReplications(ctx, c.cluster, name, c.plan.Spec.Sink.Replication, MostReplicas(&c.report), validate)
 		if cluster.RefusesSetting(s.Err) {
 			refusal = s.Err
 			continue
 		}
-		if answered := err == nil && s.Err == nil; !answered {
+		if s.Err != nil {
 			return ctx.Err()
 		}
 		warnings, err := JudgeNewStateTopic(name, config, s)

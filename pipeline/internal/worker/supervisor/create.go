@@ -87,7 +87,7 @@ func (c *creator) createSinksOf(
 		maps.Copy(settings, created)
 		for _, name := range missing {
 			if t.LessDurable && failed[name] == nil {
-				warnings = append(warnings, lessDurable(name, preflight.DescribeNewSink(p, d), errs[name]))
+				warnings = append(warnings, preflight.LessDurable(name, preflight.DescribeNewSink(p, d), errs[name]))
 			}
 			errs[name] = failed[name]
 		}
@@ -100,14 +100,6 @@ func (c *creator) createSinksOf(
 		warnings = append(warnings, c.checkNewSink(p, name, settings[name], templates[0].Config)...)
 	}
 	return settings, errs, warnings
-}
-
-// lessDurable returns the warning of a topic that was created after the cluster had refused the wanted settings.
-func lessDurable(name, wanted string, refusal error) finding.Finding {
-	f := finding.New(finding.SinkInvalid, "Topic %s is less durable than its sources, because the cluster has refused to "+
-		"create it with %s. Raise these settings as far as the cluster allows.", name, wanted)
-	f.Severity = finding.Warning
-	return f.Titled("A new topic is less durable than its sources").On(name).With("sink", name, "error", refusal)
 }
 
 // checkNewSink returns warnings if the settings that a new topic actually has will delete or reject results. wanted is
@@ -147,23 +139,15 @@ func (c *creator) createDeadLetter(ctx context.Context) error {
 
 // createOwnTopic creates the dead-letter topic or the state topic, with one partition. asked is like sink.replication.
 func (c *creator) createOwnTopic(ctx context.Context, name string, asked int, config map[string]string) (cluster.Settings, error) {
-	replications, err := preflight.ReplicationsToTry(ctx, c.work.Cluster, name, asked, int(c.sourceReplicas.Load()))
-	if err != nil {
-		return cluster.Settings{}, err
-	}
-	var refusal error
-	for _, replication := range replications {
+	create := func(replication int) cluster.Settings {
 		created, errs := c.createTopics(ctx, []string{name}, cluster.NewTopic(1, replication, config))
-		if errs[name] == nil && refusal != nil {
-			wanted := fmt.Sprint("replication ", replications[0])
-			preflight.Tell(c.work.Problems, []finding.Finding{lessDurable(name, wanted, refusal)})
-		}
-		if !preflight.RefusesTemplate(errs[name]) {
-			return created[name], errs[name]
-		}
-		refusal = errs[name]
+		s := created[name]
+		s.Err = errs[name]
+		return s
 	}
-	return cluster.Settings{}, refusal
+	s, warnings := preflight.TryReplications(ctx, c.work.Cluster, name, asked, int(c.sourceReplicas.Load()), create)
+	preflight.Tell(c.work.Problems, warnings)
+	return s, s.Err
 }
 
 // mostCreated limits the number of partitions in one CreateTopics request, because brokers reject very large requests.
