@@ -30,7 +30,7 @@ func (s *shard) emit(maxResults int) (results []stream.Result, committingThrough
 // emission returns what all results of the shard have in common: the sink topic, the record key of results without a
 // group, and the fields that each source has had so far.
 func (s *shard) emission() windows.Emission {
-	e := windows.Emission{Sink: s.sink, Key: s.resultKey(), Fields: s.fields, Quoted: s.quoted, LeadInThrough: s.leadInThrough}
+	e := windows.Emission{Sink: s.sink, Key: s.resultKey(), Fields: s.fields, LeadInThrough: s.leadInThrough}
 	if s.plan.ByPartition() { // Under shard: partition, each result names the one partition that it comes from.
 		e.Shard = stream.ShardName(s.partitions[0].ID)
 	}

@@ -125,7 +125,7 @@ func TestNumericStringsGiveTheBitsOfNumbers(t *testing.T) {
 }
 
 func TestWindowsThatAnEarlierSelectionHasBegun(t *testing.T) {
-	plan := longPlan(t, "window: 1d, operations: sum")
+	plan := longPlan(t, "where: drop == nil; window: 1d, operations: sum")
 	rng := rand.New(rand.NewPCG(1, 1))
 	round := [][]quotedRecord{{{at: epoch}, {partition: 1, at: epoch}}}
 	with := func(fields string) func(quotedRecord) string {
@@ -147,6 +147,7 @@ func TestWindowsThatAnEarlierSelectionHasBegun(t *testing.T) {
 		`"v":1`: 0, `"v":1,"id":"7"`: 0, `"v":"1"`: stream.WindowsMixed, `"v":1,"count":2`: stream.WindowsMixed,
 	} {
 		r := upgraded(false)
+		r.applyQuoted(round, with(`"v":"5","drop":1`), rng, false)
 		r.applyQuoted(round, with(fields), rng, false)
 		r.must(r.restart(false))
 		r.finish()

@@ -177,13 +177,6 @@ func TakesQuoted(p *Plan, s *Source) bool {
 	return hasFormat && len(p.Operations) > 0 && SelectsUnlisted(s)
 }
 
-// SelectsMore reports whether a source has had values that releases up to 0.9.0 left out. fields and quoted are as in
-// stream.Batch.
-func SelectsMore(p *Plan, s *Source, fields, quoted []stream.Field) bool {
-	hasCount := indexOfPath(fields, stream.CountField) >= 0 && TakesCount(p, s)
-	return hasCount || slices.ContainsFunc(quoted, func(f stream.Field) bool { return indexOfPath(fields, f.Path) >= 0 })
-}
-
 // result is what all names of the field's results have in common.
 func (s *Source) result(path string) string {
 	return stream.OutputName("", s.rename(stream.Field{Path: path}).Name)

@@ -176,8 +176,6 @@ type Emission struct {
 	Shard string
 	// Fields lists, for each source, the fields whose operations are computed.
 	Fields [][]stream.Field
-	// Quoted lists, for each source, the fields that have had numeric strings.
-	Quoted [][]stream.Field
 	// Carry is the series state: the last sample of each series, which one window hands to the next. It is nil if the
 	// plan needs none. Emit moves it on to the window after the last one that it lists.
 	Carry *carry.Table
@@ -283,7 +281,7 @@ func (s *Store) listWindow(partitions []*Panes, e Emission, end int64) {
 		}
 	}
 
-	s.emitter.inheritance.markNarrow(s.plan, e)
+	s.markNarrow(e, partitions)
 
 	first := len(s.emitter.results)
 	isLeadIn := end <= e.LeadInThrough

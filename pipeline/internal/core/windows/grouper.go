@@ -149,6 +149,7 @@ type Refusal struct {
 // It returns the rows whose group is refused, in a slice that is valid until the next call. Which rows these are depends
 // only on the records of the pane in the order of their offsets, so reading them again refuses the same ones.
 func (s *Store) Accumulate(p *Panes, b *stream.Batch, paneStart int64, rows Selection) []Refusal {
+	p.noteStrings(b, rows)
 	prog := s.programs[p.Source]
 	if len(prog.groups) > 0 { // it has a column for each name in group_by and series
 		return s.accumulateGroups(p, prog, b, paneStart, rows)

@@ -1,6 +1,8 @@
 package windows
 
 import (
+	"slices"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/shape"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -36,11 +38,17 @@ func (inh *inheritance) add(plan planner.Opened, source int, pn *pane) {
 	inh.blanks = plan.Blanks(inh.bySource)
 }
 
-// markNarrow gives the window a warning if a release up to 0.9.0 has fed one of its panes, and the source has since shown
-// values which that release left out.
-func (inh *inheritance) markNarrow(plan planner.Opened, e Emission) {
+// markNarrow gives the window a warning if a release up to 0.9.0 has fed one of its panes, and the source has since brought
+// values which that release left out: a field called count, or numeric strings in a field that has numbers too.
+func (s *Store) markNarrow(e Emission, partitions []*Panes) {
+	inh := &s.emitter.inheritance
 	for source, inherited := range inh.bySource {
-		if inherited.Narrow && planner.SelectsMore(plan.Plan, plan.Sources[source], e.Fields[source], e.Quoted[source]) {
+		isNew := func(f stream.Field) bool {
+			isCount := f.Path == stream.CountField && planner.TakesCount(s.plan.Plan, s.plan.Sources[source])
+			hadStrings := func(p *Panes) bool { return p.Source == source && p.hadStrings.has(f.Input) }
+			return f.Elements == stream.NoElements && (isCount || slices.ContainsFunc(partitions, hadStrings))
+		}
+		if inherited.Narrow && slices.ContainsFunc(e.Fields[source], isNew) {
 			inh.warnings = stream.WindowsMixed
 		}
 	}

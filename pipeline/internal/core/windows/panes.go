@@ -25,6 +25,8 @@ type Panes struct {
 	open []*pane
 	// Held is the number of group states that the partition holds: one for each group in each open pane.
 	Held int
+	// hadStrings says in which inputs the partition's panes have ever got a numeric string (see quoted.go).
+	hadStrings inputSet
 }
 
 // find returns the open pane with a start, or nil if there is none.

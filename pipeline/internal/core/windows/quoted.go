@@ -22,30 +22,34 @@ import (
 // A result leaves a field without a value if all its states that have values there are marked. Marked values do not
 // count against max_samples, because an id in quotes must not stop a pipeline.
 
-// markTable has the marks of the group states that have had any, by input. groupState.marks is an index in sets plus 1.
+// inputSet is a set of inputs.
+type inputSet []bool
+
+func (set inputSet) has(input int) bool { return input < len(set) && set[input] }
+
+func (set *inputSet) put(input int, isIn bool) {
+	if input >= len(*set) {
+		*set = append(*set, make([]bool, input+1-len(*set))...)
+	}
+	(*set)[input] = isIn
+}
+
+// markTable has the marks of the group states that have had any. groupState.marks is an index in sets plus 1.
 type markTable struct {
-	sets [][]bool
+	sets []inputSet
 	free []int32
 }
 
 // has reports whether a state is marked in an input.
 func (t *markTable) has(gs *groupState, input int) bool {
-	if gs.marks == 0 {
-		return false
-	}
-	set := t.sets[gs.marks-1]
-	return input < len(set) && set[input]
+	return gs.marks != 0 && t.sets[gs.marks-1].has(input)
 }
 
 func (t *markTable) put(gs *groupState, input int, isMarked bool) {
 	if gs.marks == 0 {
 		gs.marks = takeSlot(&t.sets, &t.free) + 1
 	}
-	set := &t.sets[gs.marks-1]
-	if input >= len(*set) {
-		*set = append(*set, make([]bool, input+1-len(*set))...)
-	}
-	(*set)[input] = isMarked
+	t.sets[gs.marks-1].put(input, isMarked)
 }
 
 func (t *markTable) release(gs *groupState) {
@@ -105,6 +109,16 @@ func (q *quotedInput) combine(buffer *[]float64, ofNumbers, ofStrings []float64)
 		}
 	}
 	return *buffer
+}
+
+// noteStrings is called with the rows that a partition's panes get. b.Quoted alone would also tell of rows that where drops.
+func (p *Panes) noteStrings(b *stream.Batch, rows Selection) {
+	for i := range b.Quoted {
+		field := &b.Quoted[i]
+		for k := 0; k < rows.Length() && !p.hadStrings.has(field.Input); k++ {
+			p.hadStrings.put(field.Input, !missing(b.Numbers[field.Slot][rows.At(k)]))
+		}
+	}
 }
 
 // updateMarks has to be called before a state gets the rows at the positions [from, to) of a selection.
@@ -184,7 +198,7 @@ func (em *emitter) blankQuoted(values []float64, shares []share, source int, fie
 }
 
 // encodeMarks returns the marks of a partition for the description of its snapshot. It has a list of inputs for each
-// state, in the order of the snapshot. It is empty if the source has had no numeric strings.
+// state, in the order of the snapshot, and then p.hadStrings. It is empty if the source has had no numeric strings.
 func (s *Store) encodeMarks(p *Panes) []byte {
 	quoted := s.programs[p.Source].quoted
 	if len(quoted) == 0 {
@@ -202,11 +216,16 @@ func (s *Store) encodeMarks(p *Panes) []byte {
 			w.Uint(0) // This ends the list.
 		}
 	}
+	for _, q := range quoted {
+		if p.hadStrings.has(q.input) {
+			w.Uint(uint64(q.input) + 1)
+		}
+	}
 	return w.Bytes
 }
 
-// readMarks gives a restored state the next list that encodeMarks has written.
-func (rs *restorer) readMarks(gs *groupState, storedInputs []shape.Stored) {
+// readInputs calls use for each input in the next list that encodeMarks has written.
+func (rs *restorer) readInputs(storedInputs []shape.Stored, use func(input int)) {
 	for rs.marks.Left() > 0 {
 		number := rs.marks.Uint()
 		if number == 0 {
@@ -218,7 +237,7 @@ func (rs *restorer) readMarks(gs *groupState, storedInputs []shape.Stored) {
 		}
 		for _, target := range storedInputs[number-1].To {
 			rs.store.programs[rs.panes.Source].quotedAt(target.Input)
-			rs.store.tables.marks.put(gs, target.Input, true)
+			use(target.Input)
 		}
 	}
 }

@@ -85,6 +85,7 @@ func (s *Store) Decode(r *state.Reader, p *Panes, translation *shape.Translation
 			rs.readState(pn)
 		}
 	}
+	rs.readInputs(translation.Inputs, func(input int) { p.hadStrings.put(input, true) })
 }
 
 // readState reads one group state, and adds it to a pane. It makes the reader fail if the state cannot be of this plan.
@@ -138,7 +139,7 @@ func (rs *restorer) readState(pn *pane) {
 	if arrays := shape.ArraysOf(rs.translation); arrays != nil {
 		rs.readArrays(gs, arrays)
 	}
-	rs.readMarks(gs, storedInputs)
+	rs.readInputs(storedInputs, func(input int) { s.tables.marks.put(gs, input, true) })
 	s.Samples += s.tables.samples(gs) // the values that count against max_samples
 }
 
