@@ -71,11 +71,10 @@ func TestEndToEndSecondStageCannotLookBack(t *testing.T) {
 			s.set("start: "+c.start, "window: 10m", "aggregates: {total: last(x)}")
 			s.work(c.flags)
 			s.wantFirstDayMarked("all", "start-estimated", c.want...)
-			if c.baseline == "first" { // A backfill does not know better, so the audit finds the same values and warnings.
-				for _, result := range s.ask(fails, "--from 2025-12-02 --to 2025-12-04").results {
-					if !strings.Contains(brief(result), " equal ") {
-						t.Errorf("the audit finds %s", brief(result))
-					}
+			// A backfill does not know better, so the audit finds the same values and warnings.
+			for _, result := range s.ask(fails, "--from 2025-12-02 --to 2025-12-04").results {
+				if !strings.Contains(brief(result), " equal ") {
+					t.Errorf("the audit finds %s", brief(result))
 				}
 			}
 		})
@@ -88,8 +87,10 @@ func TestEndToEndBackfillLetsASecondStageLookBack(t *testing.T) {
 	s.Produce(s.twoMeters()...)
 	s.others = strings.Replace(stageOf("all", "10m", "1d, group_by: g"), "sum(total)", "increase(total)", 1)
 	s.deploy("start: 2025-12-02", "window: 10m", "aggregates: {total: last(x)}")
-	s.backfill("--from 2025-12-02 --to 2025-12-04 --overwrite --complete-from 2025-12-02")
-	s.wantFirstDayMarked("all", "start-estimated", 46, 46, 48, 48)
+	for _, completeFrom := range []string{"2025-12-02", "2025-12-01"} {
+		s.backfill("--from 2025-12-02 --to 2025-12-04 --overwrite --complete-from " + completeFrom)
+		s.wantFirstDayMarked("all", "start-estimated", 46, 46, 48, 48)
+	}
 
 	s.backfill("--from 2025-12-01 --to 2025-12-04 --overwrite --complete-from 2025-12-01")
 	for _, r := range s.resultsOf("all") {
@@ -99,8 +100,20 @@ func TestEndToEndBackfillLetsASecondStageLookBack(t *testing.T) {
 	}
 }
 
-// The first run closes 1 December at noon, so the series state never gets the readings of that afternoon.
+// The first reading of 2 December closes the day before, so the series state never gets the readings of that afternoon.
 func TestEndToEndLateReadingsOfALeadIn(t *testing.T) {
+	s := meterStage(t)
+	readings := s.hourlyMeter("a", december(1, 0).Add(30*time.Minute), december(4, 2))
+	s.set("start: 2025-12-02", "aggregates: {total: increase(x)}")
+	s.Produce(slices.Concat(readings[:12], readings[24:25])...)
+	s.work("")
+	s.Produce(slices.Concat(readings[12:24], readings[25:])...)
+	s.work("")
+	s.wantFirstDayMarked("1d", "windows-uncertain", 48, 72)
+}
+
+// The first run ends at noon on 1 December. That day gets no result, so there is no reason to close it.
+func TestEndToEndCloseOpenLeavesALeadInOpen(t *testing.T) {
 	s := meterStage(t)
 	readings := s.hourlyMeter("a", december(1, 0).Add(30*time.Minute), december(4, 2))
 	s.set("start: 2025-12-02", "aggregates: {total: increase(x)}")
@@ -108,7 +121,10 @@ func TestEndToEndLateReadingsOfALeadIn(t *testing.T) {
 	s.work("--close-open")
 	s.Produce(readings[12:]...)
 	s.work("")
-	s.wantFirstDayMarked("1d", "windows-uncertain", 48, 72)
+	if got := s.latestTotals("1d"); !slices.Equal(got, []float64{48, 48}) {
+		t.Errorf("the days have %v, want 48 each", got)
+	}
+	s.finds(passes, "", 2)
 }
 
 // An audit hides the records outside its range from the engine, which must not take them for late samples.

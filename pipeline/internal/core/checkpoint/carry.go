@@ -60,8 +60,6 @@ func (c *Checkpoint) FirstSample() int64 {
 type CarryRules struct {
 	Mark   CarryMark
 	LeadIn LeadIn
-	// CountsFirstSamples says that a counter can count from 0 if it appears after the first window that is read.
-	CountsFirstSamples bool
 	// Continues returns the plan's columns that continue a stored one. otherFields says that the version which stored it
 	// may have taken other fields, and moves says where the sources of that version are in this one.
 	Continues func(stored carry.Column, otherFields bool, moves Moves) []carry.Continuation

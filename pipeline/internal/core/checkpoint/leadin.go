@@ -3,6 +3,7 @@ package checkpoint
 import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 )
 
 // This file gives the counters and gauges of a new shard their samples from before its first window.
@@ -17,12 +18,14 @@ import (
 // Only a lead-in has Skipped after Closed. Its windows close and are committed like any others, so it needs no more memory
 // than they do, and continues after a restart. Times are event times in nanoseconds, and None is less than every real time.
 
-// LeadIn says how far before a window its counters and gauges need samples. Both fields are durations.
+// LeadIn says how far before a window its counters and gauges need samples.
 type LeadIn struct {
 	// Least is the shortest lead-in of a new shard. It is 0 if no function follows a series from window to window.
 	Least int64
 	// Reach is for how long after a sample the results of its series depend on it.
 	Reach int64
+	// CountsFirstSamples says that a counter can count from 0 if it appears after the first window that is read.
+	CountsFirstSamples bool
 }
 
 // FirstClear returns the time from which on a window can begin without looking back to the event time lastLost. None
@@ -34,6 +37,28 @@ func (l LeadIn) FirstClear(w stream.Windows, lastLost int64) int64 {
 	lastLookingBack := max(w.LastEnd(w.Pane(lastLost)), stream.Plus(lastLost, l.Least))
 	lastReached := stream.Plus(lastLost, l.Reach)
 	return stream.Plus(min(lastLookingBack, lastReached), 1)
+}
+
+// Cut says what happens to a shard that lacks the records up to the event time lastLost, and whose first written window
+// begins at firstStart. The windows that begin before firstClear need a warning, which is None if there are none.
+//
+// If isDropped is true, the shard has to do without its lead-in. A series that is missing from the first window that is read
+// would pass for a new one and count its whole total, so a window that has lost records must not decide that.
+func (l LeadIn) Cut(w stream.Windows, firstStart, lastLost int64) (firstClear int64, isDropped bool) {
+	firstClear = l.FirstClear(w, lastLost)
+	switch {
+	case l.Least == 0 || firstClear <= firstStart:
+		return stream.None, false
+	case l.CountsFirstSamples:
+		return l.FirstClear(w, max(lastLost, stream.Minus(firstStart, 1))), true
+	}
+	return firstClear, false
+}
+
+// RollbackWarning returns the warning of a lead-in that skips the windows up to some end. Release 0.9.0 knows no lead-in, and
+// writes these windows if it takes over.
+func RollbackWarning(w stream.Windows, skippedThrough int64) warned.Range {
+	return warned.Before(stream.WindowsUncertain, w.EarliestOpenStart(skippedThrough))
 }
 
 // addLeadIn moves the positions of a new shard back to its lead-in. They all skip the same windows. If records of the
@@ -67,29 +92,18 @@ func (r Rules) addLeadIn(positions []Position, bounds map[stream.Partition]Bound
 	if err != nil {
 		return err
 	}
-	if lastLost < from { // The lead-in has all its records.
-		lastLost = stream.None
-	}
-
-	// A series that is missing from the first window that is read passes for a new one, and counts its whole total. A window
-	// that has lost records must not decide that, so the shard then does without a lead-in.
-	if r.Carry.CountsFirstSamples && lastLost != stream.None {
-		lastUnread := max(lastLost, firstStart-1)
-		for i := range positions {
-			r.warnBefore(&positions[i], stream.StartEstimated, leadIn.FirstClear(r.Windows, lastUnread))
-		}
-		return nil
-	}
-
+	firstClear, isDropped := leadIn.Cut(r.Windows, firstStart, lastLost)
 	for i := range positions {
 		pos := &positions[i]
+		r.warnBefore(pos, stream.StartEstimated, firstClear)
+		if isDropped {
+			continue
+		}
 		pos.Offset = offsets[pos.Partition]
 		pos.Checkpoint.Replay = pos.Offset
 		pos.Checkpoint.Closed = r.EndOfLastStartedBefore(from)
 		r.markLeadIn(pos)
-		// Release 0.9.0 knows no lead-in. If it takes over, it writes these windows, which then carry a warning.
-		r.warnBefore(pos, stream.WindowsUncertain, firstStart)
-		r.warnBefore(pos, stream.StartEstimated, leadIn.FirstClear(r.Windows, lastLost))
+		pos.Checkpoint.Warn(RollbackWarning(r.Windows, skippedThrough), r.Windows)
 	}
 	return nil
 }
@@ -104,8 +118,12 @@ func (r Rules) markLeadIn(pos *Position) {
 // are skipped, and the series start over with a warning.
 func (r Rules) losesOnlyLeadIn(c Committed, b Bounds) bool {
 	k, _ := DecodeCheckpoint(c.Metadata, c.Offset) // Unlike decodeCommit, this keeps the lead-in of a counter that is removed.
-	hasOnlyLeadInRows := k.Largest != stream.None && r.lastEndOf(k.Largest) <= k.Skipped
-	return IsInLeadIn(&k) && hasOnlyLeadInRows && b.Start <= c.Offset
+	return r.hasOnlyLeadInRows(&k) && b.Start <= c.Offset
+}
+
+// hasOnlyLeadInRows reports whether a partition has had rows, and none of them belongs to a window that will be written.
+func (r Rules) hasOnlyLeadInRows(k *Checkpoint) bool {
+	return IsInLeadIn(k) && k.Largest != stream.None && r.lastEndOf(k.Largest) <= k.Skipped
 }
 
 // IsInLeadIn reports whether some open windows of a checkpoint are computed only for the series state.

@@ -18,7 +18,7 @@ import (
 type shardAtEnd struct {
 	committedThrough int64 // the latest committed-through time in the commits, or None
 	watermark        int64 // the event time that its watermark must have reached, or None if it has read no record
-	hasOpenWindows   bool  // an open window has records
+	hasOpenWindows   bool  // an open window that will be written has records
 	aheadOfClock     bool  // a record is ahead of the clock, which keeps --close-open from closing any window
 	followsStage     bool  // a first stage decides which windows close, so its own records do not show that
 	readsOn          bool  // its owner has read beyond a stop, so it does not end where this run does
@@ -54,7 +54,7 @@ func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 		shard.committedThrough = max(shard.committedThrough, k.Closed)
 		// A partition is idle at its stop, so it does not hold back the others.
 		shard.watermark = max(shard.watermark, k.leastWatermark(o.Now))
-		if k.Replay < c.Offset { // Replay is the first offset that an open window needs.
+		if k.Replay < c.Offset && !r.hasOnlyLeadInRows(&k) { // Replay is the first offset that an open window needs.
 			shard.hasOpenWindows = true
 		}
 		if slices.Contains(o.FollowedSinks, p.Topic) {

@@ -61,22 +61,27 @@ func cutBatch(b *stream.Batch, stopOffset int64) {
 }
 
 // closeOpenWindows is called when all partitions of the shard are at their bounds. Under --close-open, it closes the
-// windows that are still open.
-//
-// It leaves them open if a record has an event time more than 5 s after the start of the run, which shows that its
-// producer's clock is ahead. Other producers may still write into these windows, and the next run would find their
-// records late. The result of a first stage shows no such thing, because its time is the middle of its window.
+// windows that are still open. A lead-in has no result to write, so closing it would only make its remaining samples late.
 func (s *shard) closeOpenWindows() {
-	anyClockAhead := slices.ContainsFunc(s.partitions, func(p *partition) bool {
-		startedAt := p.progress.latestEnd.Asked // A bounded run asks for the end offset only at its start.
-		return !p.marks.Follows() && checkpoint.Ahead(p.progress.largestTime, startedAt)
-	})
-	if s.closeOpen && !anyClockAhead {
+	if s.closeOpen && !s.hasClockAhead() && !s.hasOnlyLeadInRows() {
 		// lastOpenEnd is the end of the last window that is not committed yet, or None if there is no such window. None
 		// changes nothing, because it is less than every time, and closeThrough never moves closed-through back.
 		s.closeThrough(s.lastOpenEnd())
 	}
 }
+
+// hasClockAhead reports whether a record has an event time more than 5 s after the start of a bounded run, which shows that
+// its producer's clock is ahead. Other producers may still write into the open windows, and the next run would find their
+// records late. The result of a first stage shows no such thing, because its time is the middle of its window.
+func (s *shard) hasClockAhead() bool {
+	return slices.ContainsFunc(s.partitions, func(p *partition) bool {
+		startedAt := p.progress.latestEnd.Asked // A bounded run asks for the end offset only at its start.
+		return !p.marks.Follows() && checkpoint.Ahead(p.progress.largestTime, startedAt)
+	})
+}
+
+// HasClockAhead reports whether a producer's clock keeps --close-open from closing the windows of any shard.
+func HasClockAhead(w *Worker) bool { return w.anyShard((*shard).hasClockAhead) }
 
 // Read reports whether, under --until-end, this member has read and applied everything that was there at the start,
 // except in blocked shards.

@@ -16,6 +16,15 @@ func (s *shard) isLeadIn(pane int64) bool {
 	return s.leadInThrough > s.committedThrough && s.plan.LastEnd(pane) <= s.leadInThrough
 }
 
+// hasOnlyLeadInRows reports whether the shard has had rows, and none of them belongs to a window that will be written.
+func (s *shard) hasOnlyLeadInRows() bool {
+	largest := int64(stream.None)
+	for _, p := range s.partitions {
+		largest = max(largest, p.progress.largestTime)
+	}
+	return s.plan.FollowsAcross && largest != stream.None && s.isLeadIn(s.plan.Pane(largest))
+}
+
 // writesAfter returns the time after which the windows end that the shard has yet to write, or None.
 func (s *shard) writesAfter() int64 { return max(s.committedThrough, s.leadInThrough) }
 
@@ -24,18 +33,10 @@ func (s *shard) firstWrittenStart() int64 { return s.warnedNeededFrom(s.writesAf
 
 // cutLeadIn is called at the first start of a second stage, for a partition that has no results from before some time.
 func (s *shard) cutLeadIn(p *partition, begins int64) {
-	if !s.plan.FollowsAcross || begins == stream.None {
-		return
-	}
-	firstStart := s.firstWrittenStart()
-	firstClear := s.plan.LeadIn.FirstClear(s.plan.Windows, begins-1)
-	if firstClear <= firstStart {
-		return
-	}
-	if s.plan.CountsFirstSamples() { // As in checkpoint/leadin.go, a series must not pass for a new one.
+	firstClear, isDropped := s.plan.LeadIn.Cut(s.plan.Windows, s.firstWrittenStart(), stream.Minus(begins, 1))
+	if isDropped {
 		s.committedThrough = s.writesAfter()
 		s.resetClosedThrough()
-		firstClear = s.plan.LeadIn.FirstClear(s.plan.Windows, max(begins, firstStart)-1)
 	}
 	s.warn(p, warned.Before(stream.InputBeginsLater, firstClear))
 }

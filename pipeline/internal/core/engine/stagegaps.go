@@ -3,6 +3,7 @@ package engine
 import (
 	"slices"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
@@ -104,8 +105,8 @@ func (s *shard) skipThrough(through int64) {
 	}
 	s.resetClosedThrough()
 	for _, p := range s.partitions {
-		if s.plan.FollowsAcross { // Release 0.9.0 knows no lead-in, and would write these windows.
-			s.warn(p, warned.Before(stream.WindowsUncertain, s.plan.EarliestOpenStart(through)))
+		if s.plan.FollowsAcross {
+			s.warn(p, checkpoint.RollbackWarning(s.plan.Windows, through))
 		}
 		p.skipped.through = through
 		p.idle.silence.from = through

@@ -68,7 +68,6 @@ func (p *Plan) compileCarry(compilers []*sourceCompiler) (errs spec.Errors) {
 	if p.parts.DifferenceGap = p.parts.MaxGap; Open(p).has(stream.IsDifference) {
 		p.parts.DifferenceGap = maxGapOf(p.Spec, p.parts.Windows, defaultDifferenceGap)
 	}
-	p.parts.LeadIn = checkpoint.LeadIn{Least: Open(p).leastLeadIn(), Reach: Open(p).reachOfSample()}
 	if len(p.Spec.Series) > 0 && !follows {
 		errs = append(errs, p.Spec.Errorf("series", "applies only to %s, which this pipeline does not use. Remove "+
 			"this setting, or use group_by to get one result per series", seriesFunctions))
@@ -130,6 +129,11 @@ func (p Opened) reachOfSample() int64 {
 	}
 	hold := min(functions.LongestHold(float64(p.MaxSpan())), math.MaxInt64/2)
 	return stream.Plus(p.DifferenceGap, min(int64(hold), p.DifferenceGap))
+}
+
+// leadIn needs the inputs of the plan, since these say whether counters have start times.
+func (p Opened) leadIn() checkpoint.LeadIn {
+	return checkpoint.LeadIn{Least: p.leastLeadIn(), Reach: p.reachOfSample(), CountsFirstSamples: p.CountsFirstSamples()}
 }
 
 // leastLeadIn returns how long before its first window a new pipeline reads at least, in ns. That suffices for a series that

@@ -17,7 +17,6 @@ func (p *Plan) rules() checkpoint.Rules {
 		Carry: checkpoint.CarryRules{
 			Mark: p.parts.CarryMark, LeadIn: p.parts.LeadIn,
 			Continues: Open(p).continuations, Baselines: Open(p).Baselines, MayAddFields: Open(p).mayAddFields,
-			CountsFirstSamples: Open(p).CountsFirstSamples(),
 		},
 		Identity: Open(p).Identity, Snapshots: p.parts.Snapshots.Enabled, LabelUnder: Open(p).LabelUnder, Lacks: Open(p).lacksOf,
 		Unique: Open(p).UniqueOf, Basis: Open(p).basisOf, Tables: Open(p).tableMarksOf,

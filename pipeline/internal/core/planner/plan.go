@@ -172,6 +172,7 @@ func compile(p spec.Pipeline, o Options) (*Plan, spec.Errors) {
 		plan.operateDerived(compilers)
 		plan.addRests(compilers)
 		plan.addStarts(compilers)
+		plan.parts.LeadIn = Open(plan).leadIn()
 		for _, d := range compilers {
 			d.instantiateUnused()
 			errs = append(errs, plan.checkTextFields(d.Source, slices.Concat(d.needs, d.listedFields()))...)

@@ -53,12 +53,21 @@ func (w *world) noteRejection(id stream.Partition, warning stream.Warnings, time
 	w.rejections[id] = append(w.rejections[id], cause{warnings: warning, times: times})
 }
 
-// noteSkippedSample notes that the series state lacks a record of a skipped window, with some event time.
+// noteSkippedSample notes that the series state lacks a record of a skipped window, with some event time. That concerns only
+// the windows that look back to it, so a record from before a lead-in excuses no result.
 func (j *judge) noteSkippedSample(b *partitionModel, at int64) {
 	if j.s.followsSeries() {
-		reached := span{at, at + j.s.reachOfSample() + 1}
+		reached := span{at, min(max(j.s.pane(at)+j.size(), at+j.s.leastLookBack()), at+j.s.reachOfSample()) + 1}
 		j.w.skippedSamples[b.id] = append(j.w.skippedSamples[b.id], cause{stream.WindowsUncertain, reached, reachOfSkipped})
 	}
+}
+
+// leastLookBack returns how far a new shard looks back if its windows are short, and max_gap is long.
+func (s *script) leastLookBack() int64 {
+	if s.hasRate() { // It needs two samples.
+		return 2 * 3600 * sec
+	}
+	return 3600 * sec
 }
 
 // reachOfSample returns for how long the results of a series depend on one of its samples.

@@ -43,11 +43,7 @@ func (j *judge) checkLeadIn(b *partitionModel, pos checkpoint.Position) int64 {
 		return high
 	}
 	from := k.Closed + j.s.advance() - j.size()
-	needed := 3600 * sec
-	if j.s.hasRate() { // It needs two samples.
-		needed *= 2
-	}
-	least := min(max(j.size(), needed), j.s.reachOfSample())
+	least := min(max(j.size(), j.s.leastLookBack()), j.s.reachOfSample())
 	most := least + j.s.advance() // A lead-in has whole windows.
 	if lookBack := k.Skipped - k.Closed; lookBack < least || lookBack > most {
 		j.violate("%v looks back by %d s, and should by %d to %d s", b.id, lookBack/sec, least/sec, most/sec)

@@ -42,6 +42,12 @@ func (w *windowRange) addLeadIn(plan planner.Opened, leadIn int64) {
 	w.computeAfter = plan.EndOfLastStartedBefore(w.startTime)
 }
 
+// dropLeadIn takes back addLeadIn.
+func (w *windowRange) dropLeadIn(plan planner.Opened) {
+	w.beginAfter(plan.Windows, w.writeAfter)
+	w.computeAfter = w.writeAfter
+}
+
 // incompleteWithLeadIn returns the end of the last window that may lack a record of its own or a sample of its lead-in.
 // incompleteThrough is the end of the last window that may lack a record of its own. None means in both cases that
 // there is no such window.

@@ -1,8 +1,6 @@
 package backfill
 
 import (
-	"slices"
-
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -17,18 +15,29 @@ type Handover struct {
 	// Pipelines has the ids of all pipelines that the command backfills.
 	Pipelines []string
 
-	// backfilled has the sinks whose backfills have finished.
-	backfilled []string
+	// backfilled has the sinks whose backfills have finished, each with the time at which its first window begins.
+	backfilled map[string]int64
 	leftovers  map[resultID]bool // by exactInputID
 	// heldMiddles has, for each sink, the middles of the windows that were left as they are for leftovers in their own
 	// inputs. The results of these windows are outdated or missing, so later stages must not be computed from them.
 	heldMiddles map[string][]int64
 }
 
-func (h *Handover) addBackfilled(sinks []string) { h.backfilled = append(h.backfilled, sinks...) }
+func (h *Handover) addBackfilled(sinks []string, from int64) {
+	if h.backfilled == nil {
+		h.backfilled = map[string]int64{}
+	}
+	for _, sink := range sinks {
+		h.backfilled[sink] = from
+	}
+}
 
-func (h *Handover) hasBackfilled(topic string) bool {
-	return h != nil && slices.Contains(h.backfilled, topic)
+func (h *Handover) backfilledFrom(topic string) (from int64, ok bool) {
+	if h == nil {
+		return 0, false
+	}
+	from, ok = h.backfilled[topic]
+	return from, ok
 }
 
 func (h *Handover) addLeftover(r *kgo.Record) {

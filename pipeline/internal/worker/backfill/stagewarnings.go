@@ -26,8 +26,8 @@ import (
 //	cannot be followed               start-estimated, before its first result
 //	has commits that are denied      stage-not-followed, since any window may have been skipped
 //
-// --complete-from overrules the last two. It overrules the skipped windows only if the same command has backfilled the
-// first stage, because only then does a window without a result show that it had no records.
+// --complete-from overrules the last two. It overrules the skipped windows only as far as the same command has backfilled
+// the first stage, because only then does a window without a result show that it had no records.
 //
 // Times are event times in nanoseconds, and None is less than any other.
 
@@ -174,11 +174,11 @@ func (in *earlierStages) warnPartitions(partitions map[stream.Partition]*scanned
 		standing := in.standingOf(id.Topic)
 		if standing != nil {
 			for _, missing := range in.missingIn(standing) {
-				if in.handover.hasBackfilled(id.Topic) {
-					missing = in.notVouchedFor(missing)
+				if from, ok := in.handover.backfilledFrom(id.Topic); ok {
+					missing.To = max(in.notVouchedFor(missing).To, min(missing.To, from))
 				}
 				p.warn(in.plan, missing)
-				in.warnOfLookBack(p, missing)
+				in.cutLeadIn(p, missing)
 			}
 			in.warnOfUnwritten(p, standing)
 		}
@@ -200,13 +200,18 @@ func (in *earlierStages) notVouchedFor(r warned.Range) warned.Range {
 	return r
 }
 
-// warnOfLookBack is called for each time that lacks results of a first stage. If that is the time before the stage began, it
-// warns of the windows whose counters and gauges look back to it.
-func (in *earlierStages) warnOfLookBack(p *scannedPartition, missing warned.Range) {
-	if in.plan.FollowsAcross && missing.From == stream.None && missing.To != stream.None {
-		firstClear := in.plan.LeadIn.FirstClear(in.plan.Windows, missing.To-1)
-		p.warn(in.plan, warned.Before(stream.InputBeginsLater, firstClear))
+// cutLeadIn is called for each time that lacks results of a first stage. If that is the time before the stage began, it
+// treats the counters and gauges that look back to it as a live pipeline does.
+func (in *earlierStages) cutLeadIn(p *scannedPartition, missing warned.Range) {
+	if !in.plan.FollowsAcross || missing.From != stream.None {
+		return
 	}
+	firstStart := in.plan.EarliestOpenStart(p.windows.writeAfter)
+	firstClear, isDropped := in.plan.LeadIn.Cut(in.plan.Windows, firstStart, stream.Minus(missing.To, 1))
+	if isDropped {
+		p.windows.dropLeadIn(in.plan)
+	}
+	p.warn(in.plan, warned.Before(stream.InputBeginsLater, firstClear))
 }
 
 // missingIn returns the times for which a first stage has skipped results, and the scan has found none.

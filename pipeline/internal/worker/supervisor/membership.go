@@ -148,7 +148,7 @@ func (r *run) tellLeft(w *engine.Worker) {
 		r.work.Problems.Mention(finding.Problem(finding.WindowsLeftOpen,
 			"Windows stay open despite --close-open, because the first stage still has open windows whose results "+
 				"may belong in them.").Do("Run both stages with --close-open, after these windows have ended."))
-	default:
+	case engine.HasClockAhead(w):
 		r.work.Problems.Mention(finding.Problem(finding.WindowsLeftOpen,
 			"Windows that have not ended yet stay open despite --close-open. A producer's clock is ahead, "+
 				"and other producers may still write into these windows.").Do("Run the pipeline again after they have ended."))
