@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 import harness
-from confluent_kafka import Consumer, ConsumerGroupState, ConsumerGroupTopicPartitions, KafkaException, TopicPartition
+from confluent_kafka import Consumer, ConsumerGroupState, ConsumerGroupTopicPartitions, KafkaError, KafkaException, TopicPartition
 from confluent_kafka.admin import OffsetSpec
 from harness import ADMIN, WORK, Object
 from processes import Process
@@ -106,9 +106,17 @@ def delete_records(topic: str, before: dict[int, int] | None = None) -> None:
 
 
 def commits(pipeline: str) -> list[TopicPartition]:
-    """Returns the offsets that a pipeline has committed."""
-    [answer] = ADMIN.list_consumer_group_offsets([ConsumerGroupTopicPartitions("aggrun." + pipeline)]).values()
-    return [p for p in answer.result().topic_partitions if p.offset >= 0]
+    """Returns the offsets that a pipeline has committed. It waits for a new broker to load its group coordinator."""
+    not_ready = (KafkaError.NOT_COORDINATOR, KafkaError.COORDINATOR_LOAD_IN_PROGRESS, KafkaError.COORDINATOR_NOT_AVAILABLE)
+    deadline = time.monotonic() + harness.PATIENCE
+    while True:
+        [answer] = ADMIN.list_consumer_group_offsets([ConsumerGroupTopicPartitions("aggrun." + pipeline)]).values()
+        try:
+            return [p for p in answer.result().topic_partitions if p.offset >= 0]
+        except KafkaException as error:
+            if error.args[0].code() not in not_ready or time.monotonic() > deadline:
+                raise
+        time.sleep(0.1)
 
 
 def lags(pipeline: str, topic: str) -> dict[int, int]:
