@@ -16,6 +16,18 @@ import (
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 )
 
+func TestConfigRepoHasTodaysSchema(t *testing.T) {
+	const copied = "examples/config-repo/cue.mod/pkg/github.com/aggrun/aggrun/schema.cue"
+	got, err := os.ReadFile("../../" + copied)
+	want, wantErr := os.ReadFile("../../schema.cue")
+	if err := errors.Join(err, wantErr); err != nil {
+		t.Fatal(err)
+	}
+	if string(got) != string(want) {
+		t.Errorf("the example's schema is outdated, so run: cp schema.cue %s", copied)
+	}
+}
+
 // TestConfigRepo runs the commands of the workflows of examples/config-repo on pull requests.
 func TestConfigRepo(t *testing.T) {
 	t.Parallel()
