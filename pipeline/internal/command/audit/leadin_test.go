@@ -127,6 +127,84 @@ func TestEndToEndCloseOpenLeavesALeadInOpen(t *testing.T) {
 	s.finds(passes, "", 2)
 }
 
+// The partition that joins has skipped no window itself, although its rows belong to the lead-in of its shard.
+func TestEndToEndCloseOpenWaitsForNoLeadIn(t *testing.T) {
+	s := meterStage(t)
+	s.set("start: 2025-12-02", "aggregates: {total: increase(x)}")
+	readings := s.hourlyMeter("a", december(1, 0).Add(30*time.Minute), december(1, 12))
+	s.Produce(readings[:6]...)
+	s.work("--close-open")
+
+	s.CreateTopic(t, "more", 1)
+	s.set("source: {topics: [MY-in, MY-more], format: json}")
+	for _, r := range readings[6:] {
+		r.Topic = s.Prefix + "more"
+		r.Partition = 0
+	}
+	s.Produce(readings[6:]...)
+	s.work("--close-open")
+	if got := s.latestTotals("1d"); len(got) > 0 {
+		t.Errorf("the lead-in has the results %v", got)
+	}
+}
+
+// The meter b has stopped during its lead-in, so its shard owes the second stage nothing.
+func TestEndToEndSecondStageWaitsForNoLeadIn(t *testing.T) {
+	s := meterStage(t)
+	readings := s.hourlyMeter("a", december(1, 0).Add(30*time.Minute), december(4, 0))
+	stopped := s.hourlyMeter("b", december(1, 0).Add(30*time.Minute), december(1, 12))
+	for _, r := range readings {
+		r.Partition = 0
+	}
+	for _, r := range stopped {
+		r.Partition = 1
+	}
+	s.Produce(slices.Concat(readings, stopped)...)
+	s.others = stageOf("all", "1d", "1d")
+	s.set("start: 2025-12-02", "shard: partition", "group_by: $partition", "aggregates: {total: increase(x)}")
+	s.work("--close-open")
+	if got := s.latestTotals("all"); !slices.Equal(got, []float64{48, 48}) {
+		t.Errorf("the second stage has %v, want 48 for each day", got)
+	}
+}
+
+// The second stage has done without its lead-in. A later range needs the samples since then, or each meter would pass for new.
+func TestEndToEndAuditAfterADroppedLeadIn(t *testing.T) {
+	s := meterStage(t)
+	var readings []*kgo.Record
+	for i := range 36 {
+		readings = append(readings, s.event(december(2, 11).Add(time.Duration(5*i+1)*time.Minute), "a", 50_000+i))
+	}
+	s.Produce(readings...)
+	s.others = strings.Replace(stageOf("all", "5m", "10m, group_by: g, baseline: zero"), "sum(total)", "increase(total)", 1)
+	s.deploy("start: 2025-12-02T12:00:00Z", "window: 5m", "aggregates: {total: last(x)}")
+	for _, result := range s.ask(fails, "--from 2025-12-02T12:30:00Z --to 2025-12-02T13:30:00Z").results {
+		if !strings.Contains(brief(result), " equal ") {
+			t.Errorf("the audit finds %s", brief(result))
+		}
+	}
+}
+
+// The first result of the first stage has the time 12:30, so the second lacks three of those that belong to its first hour.
+func TestEndToEndBackfillVouchesOnlyForResultsItHasWritten(t *testing.T) {
+	s := meterStage(t)
+	s.fillHours(december(2, 0), december(3, 0))
+	s.others = stageOf("all", "1h", "1h")
+	s.deploy("start: 2025-12-02T18:00:00Z", "window: {size: 1h, advance: 10m}", "aggregates: {total: count(x)}")
+	s.backfill("--from 2025-12-02T12:00:00Z --to 2025-12-02T20:00:00Z --overwrite --complete-from 2025-12-02T12:00:00Z")
+	marked := 0
+	for _, r := range s.resultsOf("all") {
+		if r.start.Equal(december(2, 12)) && r.warnings == "windows-partial" {
+			marked++
+		} else if r.isMarked {
+			t.Errorf("got %+v, want no warning", r)
+		}
+	}
+	if marked != 1 {
+		t.Errorf("the first hour lacks windows-partial: %+v", s.resultsOf("all"))
+	}
+}
+
 // An audit hides the records outside its range from the engine, which must not take them for late samples.
 func TestEndToEndRatesOfDisorderedRecordsPassTheAudit(t *testing.T) {
 	s := meterStage(t)

@@ -1,6 +1,8 @@
 package checkpoint
 
 import (
+	"cmp"
+
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
@@ -118,12 +120,31 @@ func (r Rules) markLeadIn(pos *Position) {
 // are skipped, and the series start over with a warning.
 func (r Rules) losesOnlyLeadIn(c Committed, b Bounds) bool {
 	k, _ := DecodeCheckpoint(c.Metadata, c.Offset) // Unlike decodeCommit, this keeps the lead-in of a counter that is removed.
-	return r.hasOnlyLeadInRows(&k) && b.Start <= c.Offset
+	return hasOnlyLeadInRows(r.Windows, &k) && b.Start <= c.Offset
 }
 
-// hasOnlyLeadInRows reports whether a partition has had rows, and none of them belongs to a window that will be written.
-func (r Rules) hasOnlyLeadInRows(k *Checkpoint) bool {
-	return IsInLeadIn(k) && k.Largest != stream.None && r.lastEndOf(k.Largest) <= k.Skipped
+// hasOnlyLeadInRows reports whether a checkpoint has had rows, and none of them belongs to a window that will be written.
+func hasOnlyLeadInRows(w stream.Windows, k *Checkpoint) bool {
+	return IsInLeadIn(k) && k.Largest != stream.None && w.LastEnd(w.Pane(k.Largest)) <= k.Skipped
+}
+
+// OpenWindows collects what the commits of one shard say about its open windows. The zero value has no commits.
+type OpenWindows struct {
+	hasRows bool
+	// latest has the latest times of all commits, because a partition that has joined later does not know of the lead-in.
+	latest *Checkpoint
+}
+
+// Add takes in a checkpoint that was committed with an offset.
+func (o *OpenWindows) Add(k *Checkpoint, offset int64) {
+	o.hasRows = o.hasRows || k.Replay < offset // Replay is the first offset that an open window needs.
+	before := cmp.Or(o.latest, k)
+	o.latest = &Checkpoint{Closed: max(before.Closed, k.Closed), Skipped: max(before.Skipped, k.Skipped), Largest: max(before.Largest, k.Largest)}
+}
+
+// OweResults reports whether the open windows have rows that will be written, which those of a lead-in will not.
+func (o *OpenWindows) OweResults(w stream.Windows) bool {
+	return o.hasRows && !hasOnlyLeadInRows(w, o.latest)
 }
 
 // IsInLeadIn reports whether some open windows of a checkpoint are computed only for the series state.

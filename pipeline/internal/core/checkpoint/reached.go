@@ -18,14 +18,14 @@ import (
 type shardAtEnd struct {
 	committedThrough int64 // the latest committed-through time in the commits, or None
 	watermark        int64 // the event time that its watermark must have reached, or None if it has read no record
-	hasOpenWindows   bool  // an open window that will be written has records
 	aheadOfClock     bool  // a record is ahead of the clock, which keeps --close-open from closing any window
 	followsStage     bool  // a first stage decides which windows close, so its own records do not show that
 	readsOn          bool  // its owner has read beyond a stop, so it does not end where this run does
+	open             OpenWindows
 }
 
 // Reached reports whether the group has committed every record that was there at the start, and every window that
-// these records close. Under closeOpen, which is --close-open, the remaining windows must be committed too.
+// these records close. Under closeOpen, which is --close-open, the remaining results must be committed too.
 //
 // Offsets alone do not show that, because a commit with too many results leaves some windows for the next one.
 func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, closeOpen bool) bool {
@@ -54,9 +54,7 @@ func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 		shard.committedThrough = max(shard.committedThrough, k.Closed)
 		// A partition is idle at its stop, so it does not hold back the others.
 		shard.watermark = max(shard.watermark, k.leastWatermark(o.Now))
-		if k.Replay < c.Offset && !r.hasOnlyLeadInRows(&k) { // Replay is the first offset that an open window needs.
-			shard.hasOpenWindows = true
-		}
+		shard.open.Add(&k, c.Offset)
 		if slices.Contains(o.FollowedSinks, p.Topic) {
 			shard.followsStage = true
 		}
@@ -75,7 +73,7 @@ func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 		if shard.readsOn || shard.followsStage {
 			continue // Its windows are not waited for.
 		}
-		if closeOpen && shard.hasOpenWindows && !shard.aheadOfClock {
+		if closeOpen && shard.open.OweResults(r.Windows) && !shard.aheadOfClock {
 			return false
 		}
 		if shard.watermark == stream.None {

@@ -18,7 +18,7 @@ import (
 //   - Records at or after the bound are not applied.
 //   - For watermarks, the clock stands still at the start (progress.go). A partition is idle as soon as it is at its
 //     bound, so windows no longer wait for it, and silence closes no window (watermark.go). The last windows stay open
-//     for the next run, unless closeOpen (--close-open) is set.
+//     for the next run, unless closeOpen (--close-open) is set and they have results to write.
 //   - Without a grace in the spec, a window stays open until the records that a scan has found for it are read (scan.go).
 //   - At the end, all that waits is committed at once (cadence.go). Open windows are saved in a snapshot if retention
 //     may delete their records (snapshotdue.go).

@@ -18,10 +18,7 @@ func (s *shard) isLeadIn(pane int64) bool {
 
 // hasOnlyLeadInRows reports whether the shard has had rows, and none of them belongs to a window that will be written.
 func (s *shard) hasOnlyLeadInRows() bool {
-	largest := int64(stream.None)
-	for _, p := range s.partitions {
-		largest = max(largest, p.progress.largestTime)
-	}
+	largest := s.largestTime()
 	return s.plan.FollowsAcross && largest != stream.None && s.isLeadIn(s.plan.Pane(largest))
 }
 

@@ -131,7 +131,7 @@ func (p Opened) reachOfSample() int64 {
 	return stream.Plus(p.DifferenceGap, min(int64(hold), p.DifferenceGap))
 }
 
-// leadIn needs the inputs of the plan, since these say whether counters have start times.
+// leadIn returns how far the plan looks back. It is called after addStarts, which finds out whether counters have start times.
 func (p Opened) leadIn() checkpoint.LeadIn {
 	return checkpoint.LeadIn{Least: p.leastLeadIn(), Reach: p.reachOfSample(), CountsFirstSamples: p.CountsFirstSamples()}
 }

@@ -52,7 +52,8 @@ type Shard struct {
 	history       checkpoint.SinkHistory
 	hasCommit     bool // some partition has one, with whichever windows
 	topics        []string
-	hasOpenWindow bool    // it, or a stage that it follows, has records whose window is not written yet
+	hasOpenWindow bool // it, or a stage that it follows, has records whose window is not written yet
+	open          checkpoint.OpenWindows
 	readAt        *moment // when its records were last known to be committed, if it gets only noise
 	largestTime   int64   // the largest event time of its records, or None
 	largestRaw    int64   // the same without the results of earlier stages, which always seem half a window late
@@ -162,10 +163,7 @@ func (s *Shard) add(stored *checkpoint.Checkpoint, offset int64, isRaw bool) {
 	// The offsets of a shard can be split over several commits, and the latest one counts.
 	s.CommittedThrough = max(s.CommittedThrough, stored.Closed)
 	s.history.Merge(stored.SinkHistory())
-	if stored.Replay < offset { // Replay is the first offset that an open window needs.
-		s.hasOpenWindow = true
-		s.waitFor(OpenWindow)
-	}
+	s.open.Add(stored, offset)
 	s.largestTime = max(s.largestTime, stored.Largest)
 	if isRaw && stored.Largest > s.largestRaw {
 		s.largestRaw = stored.Largest
@@ -181,8 +179,12 @@ func (s *Shard) add(stored *checkpoint.Checkpoint, offset int64, isRaw bool) {
 // The first stage's grace is subtracted, because that record may be so much older and still count.
 func (r *reading) assess(s *Shard, link Link, usualDelay int64) Progress {
 	size := link.Size()
+	if s.open.OweResults(size.Windows) {
+		s.hasOpenWindow = true
+		s.waitFor(OpenWindow)
+	}
 	hasEmptyWindows := size.Spec.Window.Empty && s.largestTime != stream.None
-	if hasEmptyWindows && size.LastEmptyEnd(s.largestTime) > s.CommittedThrough { // These need no replay, so add misses them.
+	if hasEmptyWindows && size.LastEmptyEnd(s.largestTime) > s.CommittedThrough { // These need no replay, so s.open misses them.
 		s.waitFor(OpenWindow)
 	}
 	idle := planner.Open(link.Reader).LeastIdle // A stage that follows commits has no need for the default wait.

@@ -42,10 +42,10 @@ func (w *windowRange) addLeadIn(plan planner.Opened, leadIn int64) {
 	w.computeAfter = plan.EndOfLastStartedBefore(w.startTime)
 }
 
-// dropLeadIn takes back addLeadIn.
-func (w *windowRange) dropLeadIn(plan planner.Opened) {
-	w.beginAfter(plan.Windows, w.writeAfter)
-	w.computeAfter = w.writeAfter
+// shortenLeadIn leaves out the windows of the lead-in that begin before a time.
+func (w *windowRange) shortenLeadIn(plan planner.Opened, from int64) {
+	w.startTime = max(w.startTime, from)
+	w.computeAfter = plan.EndOfLastStartedBefore(w.startTime)
 }
 
 // incompleteWithLeadIn returns the end of the last window that may lack a record of its own or a sample of its lead-in.

@@ -15,7 +15,7 @@ type Handover struct {
 	// Pipelines has the ids of all pipelines that the command backfills.
 	Pipelines []string
 
-	// backfilled has the sinks whose backfills have finished, each with the time at which its first window begins.
+	// backfilled has the sinks whose backfills have finished, each with the largest writeAfter of its shards.
 	backfilled map[string]int64
 	leftovers  map[resultID]bool // by exactInputID
 	// heldMiddles has, for each sink, the middles of the windows that were left as they are for leftovers in their own
@@ -23,21 +23,24 @@ type Handover struct {
 	heldMiddles map[string][]int64
 }
 
-func (h *Handover) addBackfilled(sinks []string, from int64) {
+func (h *Handover) addBackfilled(shards []*windowRange) {
 	if h.backfilled == nil {
 		h.backfilled = map[string]int64{}
 	}
-	for _, sink := range sinks {
-		h.backfilled[sink] = from
+	for _, shard := range shards {
+		if known, ok := h.backfilled[shard.sink]; !ok || shard.writeAfter > known {
+			h.backfilled[shard.sink] = shard.writeAfter
+		}
 	}
 }
 
-func (h *Handover) backfilledFrom(topic string) (from int64, ok bool) {
+// backfilledAfter returns the time after which the windows end that the command has backfilled in a sink.
+func (h *Handover) backfilledAfter(sink string) (end int64, ok bool) {
 	if h == nil {
 		return 0, false
 	}
-	from, ok = h.backfilled[topic]
-	return from, ok
+	end, ok = h.backfilled[sink]
+	return end, ok
 }
 
 func (h *Handover) addLeftover(r *kgo.Record) {

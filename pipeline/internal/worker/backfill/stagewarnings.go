@@ -174,8 +174,9 @@ func (in *earlierStages) warnPartitions(partitions map[stream.Partition]*scanned
 		standing := in.standingOf(id.Topic)
 		if standing != nil {
 			for _, missing := range in.missingIn(standing) {
-				if from, ok := in.handover.backfilledFrom(id.Topic); ok {
-					missing.To = max(in.notVouchedFor(missing).To, min(missing.To, from))
+				if end, ok := in.handover.backfilledAfter(id.Topic); ok {
+					notBackfilledTo := min(missing.To, stages.ResultsAfter(standing.Size(), end))
+					missing.To = max(in.notVouchedFor(missing).To, notBackfilledTo)
 				}
 				p.warn(in.plan, missing)
 				in.cutLeadIn(p, missing)
@@ -207,9 +208,15 @@ func (in *earlierStages) cutLeadIn(p *scannedPartition, missing warned.Range) {
 		return
 	}
 	firstStart := in.plan.EarliestOpenStart(p.windows.writeAfter)
-	firstClear, isDropped := in.plan.LeadIn.Cut(in.plan.Windows, firstStart, stream.Minus(missing.To, 1))
+	lastLost := stream.Minus(missing.To, 1)
+	firstClear, isDropped := in.plan.LeadIn.Cut(in.plan.Windows, firstStart, lastLost)
 	if isDropped {
-		p.windows.dropLeadIn(in.plan)
+		// The windows since the live pipeline's first sample have to stay, or each series would pass for a new one.
+		if firstSampleTime := p.windows.firstSampleTime; firstSampleTime != stream.None {
+			firstStart = min(firstStart, in.plan.Pane(firstSampleTime))
+			firstClear, _ = in.plan.LeadIn.Cut(in.plan.Windows, firstStart, lastLost)
+		}
+		p.windows.shortenLeadIn(in.plan, firstStart)
 	}
 	p.warn(in.plan, warned.Before(stream.InputBeginsLater, firstClear))
 }

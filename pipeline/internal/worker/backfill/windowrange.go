@@ -28,7 +28,7 @@ type windowRange struct {
 	startTime int64
 	// computeAfter says which windows are computed: those that end after it. It equals writeAfter, unless the plan
 	// hands the last sample of each series from window to window. The windows that end in (computeAfter, writeAfter]
-	// then only provide these samples. It is set by addLeadIn (carry.go).
+	// then only provide these samples. It is set by addLeadIn and shortenLeadIn (carry.go).
 	computeAfter int64
 	// writeAfter says which windows may be written: those that end in (writeAfter, endTime].
 	writeAfter int64
