@@ -1,11 +1,9 @@
 package records
 
 import (
-	"bytes"
 	"cmp"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -161,16 +159,4 @@ func (p *Buffer) seal(b *stream.Batch, from []*kgo.Record) {
 func recordAt(records []*kgo.Record, offset int64) *kgo.Record {
 	at, _ := slices.BinarySearchFunc(records, offset, func(r *kgo.Record, offset int64) int { return cmp.Compare(r.Offset, offset) })
 	return records[at]
-}
-
-// Clone returns a copy of a record that shares no memory with it. The copy stays valid when the memory of the fetch
-// is used again, and does not keep that memory alive.
-func Clone(r *kgo.Record) *kgo.Record {
-	c := *r
-	c.Context = nil
-	c.Key, c.Value, c.Headers = bytes.Clone(r.Key), bytes.Clone(r.Value), nil
-	for _, h := range r.Headers {
-		c.Headers = append(c.Headers, kgo.RecordHeader{Key: strings.Clone(h.Key), Value: bytes.Clone(h.Value)})
-	}
-	return &c
 }

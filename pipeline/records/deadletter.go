@@ -54,7 +54,7 @@ func (s *Serde) DeadLetter(d stream.DeadLetter) *kgo.Record {
 	}
 	if headers := size(original.Headers); len(letter.Value)+len(letter.Key)+headers > most {
 		kept := min(keptOfLarger, most/3)
-		own = append(own, header(headerTruncated, strconv.Itoa(len(letter.Value))))
+		own = append(own, header(headerTruncated, strconv.Itoa(valueLength(original))))
 		letter.Value = letter.Value[:min(len(letter.Value), kept)]
 		letter.Key = letter.Key[:min(len(letter.Key), kept)]
 		if headers > kept {
@@ -63,6 +63,12 @@ func (s *Serde) DeadLetter(d stream.DeadLetter) *kgo.Record {
 	}
 	letter.Headers = append(letter.Headers, own...)
 	return letter
+}
+
+// LetterSize returns how many bytes of memory a dead letter holds until it is written.
+func LetterSize(d stream.DeadLetter) int64 {
+	original, _ := originalOf(d)
+	return Size(original)
 }
 
 // originalOf returns the record of a dead letter. If it holds only some objects, objects says which.

@@ -164,14 +164,14 @@ func (d *Decoder) gather(ctx context.Context, place int, at int64, r *kgo.Record
 // is a FrameError.
 func (rs *rowDecoder) split(ctx context.Context, r *kgo.Record) (id registry.ID, body []byte, err error) {
 	switch t := &rs.topic; {
+	case len(r.Value) > format.MaxValue:
+		err = format.SizeError(valueLength(r))
 	case t.framed:
 		return rs.values.Split(ctx, r.Value, r.Headers)
 	case t.schemaless != nil && rs.ownTime && len(r.Headers) > 0:
 		body, err = t.schemaless.Body(lineWithMiddle(r))
 	case t.schemaless != nil:
 		body, err = t.schemaless.Body(r.Value)
-	case len(r.Value) > format.MaxValue:
-		err = format.SizeError(r.Value)
 	default:
 		body = r.Value
 	}

@@ -222,7 +222,7 @@ func (rs *rowDecoder) bad(r *kgo.Record, reason string) *stream.BadRecord {
 
 func badRecord(r *kgo.Record, reason string) stream.BadRecord {
 	timestamp, _ := eventTime(r) // It is 0 if the record has no usable one.
-	return stream.BadRecord{Offset: r.Offset, Reason: reason, Record: Clone(r), Timestamp: timestamp}
+	return stream.BadRecord{Offset: r.Offset, Reason: reason, Record: CloneStart(r), Timestamp: timestamp}
 }
 
 // furthest limits event time, ms, since windows and grace are added to it.

@@ -35,7 +35,7 @@ func Header(value []byte) (id int32, body []byte, err error) {
 	case value == nil:
 		return 0, nil, errors.New("the value is null")
 	case len(value) > MaxValue:
-		return 0, nil, SizeError(value)
+		return 0, nil, SizeError(len(value))
 	case len(value) < HeaderSize:
 		return 0, nil, fmt.Errorf("the value has %s, so it is shorter than the %d-byte header with the schema id",
 			words.Plural(len(value), "byte"), HeaderSize)
@@ -146,8 +146,8 @@ func isProtobuf(value []byte) bool {
 }
 
 // SizeError returns the error of a value that is larger than MaxValue.
-func SizeError(value []byte) error {
-	return fmt.Errorf("the value has %d bytes, which is over the limit of %d", len(value), MaxValue)
+func SizeError(length int) error {
+	return fmt.Errorf("the value has %d bytes, which is over the limit of %d", length, MaxValue)
 }
 
 // AppendHeader appends the wire format's header for a body that is written with

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/batchbuffers"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/memory"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -22,6 +24,9 @@ const FetchBytes = 21 << 17
 type Consumer struct {
 	*kgo.Client
 	batch *Decompressor
+	meter *meter
+	// polled is the claim of the last poll, unless the caller has taken it over.
+	polled atomic.Pointer[memory.Claim]
 }
 
 // NewConsumer returns a consumer. options name the brokers and the partitions, and win over the usual ones.
@@ -30,7 +35,9 @@ func NewConsumer(options ...kgo.Opt) (*Consumer, error) {
 	if err != nil {
 		return nil, err
 	}
+	meter := &meter{batches: batch}
 	client, err := kgo.NewClient(append([]kgo.Opt{
+		kgo.WithHooks(meter),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.KeepControlRecords(),
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
@@ -42,11 +49,11 @@ func NewConsumer(options ...kgo.Opt) (*Consumer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot create a Kafka client: %w", err)
 	}
-	return &Consumer{client, batch}, nil
+	return &Consumer{Client: client, batch: batch, meter: meter}, nil
 }
 
-// UseBuffers makes the consumer decompress into a pool from now on, to which the caller returns the batches. It does
-// nothing and returns false if the options have a hook that sees fetched records, because that may keep their bytes.
+// UseBuffers makes the consumer decompress into a pool from now on, to which the caller returns the batches. nil ends
+// that. It does nothing and returns false if the options have a hook that sees fetched records, because that may keep their bytes.
 func (c *Consumer) UseBuffers(buffers *batchbuffers.Pool) bool {
 	for _, hook := range c.OptValue(kgo.WithHooks).([]kgo.Hook) {
 		switch hook.(type) {
@@ -62,8 +69,7 @@ func (c *Consumer) UseBuffers(buffers *batchbuffers.Pool) bool {
 // beyond MaxBatch gives a Stop. That error, like the one of a corrupt batch, comes only after the records before the
 // batch have been returned.
 func (c *Consumer) PollFetches(ctx context.Context) kgo.Fetches {
-	fetches := c.Client.PollFetches(ctx)
-	c.batch.Polled()
+	fetches := c.pollInTurn(ctx)
 	for _, fetch := range fetches {
 		for _, topic := range fetch.Topics {
 			for i := range topic.Partitions {

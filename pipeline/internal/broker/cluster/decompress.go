@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/batchbuffers"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/memory"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/klauspost/compress/zstd"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -20,9 +21,9 @@ import (
 // MiB, as they are compressed.
 const MaxBatch = 32 << 20
 
-// FetchMost limits what a client decompresses between two polls, bytes. The batch that
-// reaches the limit may exceed it: one for each broker.
-const FetchMost = 64 << 20
+// FetchMost is the most bytes that a client decompresses between two polls, if it is alone on the read budget. The batch
+// that reaches a client's share may exceed it: one for each broker.
+const FetchMost = memory.LargestShare
 
 // ErrEnough is the error of a batch that is left for the next fetch. kgo returns what
 // it has of the partition before the batch, and fetches the batch again.
@@ -31,7 +32,7 @@ var ErrEnough = errors.New("the fetch has brought as much as is read at once")
 // Decompressor belongs to one client. It implements kgo.Decompressor.
 type Decompressor struct {
 	kgo.Decompressor
-	brought atomic.Int64                      // bytes since the last poll
+	brought atomic.Pointer[memory.Claim]      // the bytes since the last poll
 	buffers atomic.Pointer[batchbuffers.Pool] // nil if each batch gets new memory
 
 	refusedAt    atomic.Int64                      // when Decompress last returned ErrEnough, in ns of the clock
@@ -46,15 +47,17 @@ func NewDecompressor() (*Decompressor, error) {
 		return nil, fmt.Errorf("cannot create a Kafka client: %w", err)
 	}
 	defer client.Close()
-	return &Decompressor{
+	d := &Decompressor{
 		Decompressor: client.OptValue(kgo.WithDecompressor).(kgo.Decompressor),
 		usualBackoff: new(client.OptValue(kgo.RetryBackoffFn).(func(int) time.Duration)),
-	}, nil
+	}
+	d.brought.Store(memory.ReadBudget.Claim())
+	return d, nil
 }
 
 // Decompress implements kgo.Decompressor.
 func (d *Decompressor) Decompress(batch []byte, codec kgo.CompressionCodecType) (text []byte, err error) {
-	if d.brought.Load() >= FetchMost {
+	if d.brought.Load().IsFull() {
 		d.refusedAt.Store(time.Now().UnixNano())
 		return nil, ErrEnough
 	}
@@ -66,7 +69,7 @@ func (d *Decompressor) Decompress(batch []byte, codec kgo.CompressionCodecType) 
 	} else {
 		text, err = d.Decompressor.Decompress(batch, codec)
 	}
-	d.brought.Add(int64(len(text)))
+	d.brought.Load().Add(int64(len(text)))
 	if err != nil && !errors.Is(err, kgo.ErrMaxDecompress) {
 		err = fmt.Errorf("%w: %w", retry.ErrCorrupt, err)
 	}
@@ -74,7 +77,7 @@ func (d *Decompressor) Decompress(batch []byte, codec kgo.CompressionCodecType) 
 }
 
 // backoff returns how long the client waits before it repeats a request. kgo counts ErrEnough as a failure, so with its
-// usual waits, a backlog that compresses well would soon be read at FetchMost every five seconds.
+// usual waits, a backlog that compresses well would soon be read at one share every five seconds.
 func (d *Decompressor) backoff(failures int) time.Duration {
 	sinceRefusal := time.Since(time.Unix(0, d.refusedAt.Load()))
 	if sinceRefusal.Abs() < 250*time.Millisecond { // kgo asks right after it has processed the response.
@@ -120,5 +123,5 @@ func withSmallWindow(batch []byte) []byte {
 	return batch
 }
 
-// Polled resets the count: the worker now has what was brought.
-func (d *Decompressor) Polled() { d.brought.Store(0) }
+// Polled resets the count, and returns the claim of what was brought. The caller has to release that.
+func (d *Decompressor) Polled() *memory.Claim { return d.brought.Swap(memory.ReadBudget.Claim()) }

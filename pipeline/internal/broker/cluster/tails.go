@@ -8,7 +8,6 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -35,7 +34,7 @@ func (t *Tail) Last(few int64) []*kgo.Record {
 const TailLeast = 16
 
 // Tails reads the last records of several topics, with one client: about n of each topic, in equal
-// parts from its partitions. The error of one topic is not that of the others.
+// parts from its partitions, or fewer if they are large (sample.go). The error of one topic is not that of the others.
 func (c *Client) Tails(ctx context.Context, topics []string, n int64) map[string]*Tail {
 	tails := map[string]*Tail{}
 	for _, topic := range topics {
@@ -45,18 +44,18 @@ func (c *Client) Tails(ctx context.Context, topics []string, n int64) map[string
 	for id, b := range bounds {
 		tails[id.Topic].Bounds[id] = b
 	}
+	var found map[string][]*kgo.Record
 	var failed map[string]error
 	if err == nil {
 		few := func(topic string) int64 { return max(TailLeast, ceilDiv(n, int64(len(tails[topic].Bounds)))) }
-		failed, err = c.Read(ctx, tailLimit, LastOf(bounds, few), func(rec *kgo.Record) {
-			tails[rec.Topic].Records = append(tails[rec.Topic].Records, records.Clone(rec))
-		})
+		found, failed, err = c.sample(ctx, LastOf(bounds, few))
 	}
 	if err != nil && len(topics) > 1 && ctx.Err() == nil {
 		Each(topics, func(topic string) { *tails[topic] = *c.Tails(ctx, []string{topic}, n)[topic] })
 		return tails
 	}
 	for topic, t := range tails {
+		t.Records = found[topic]
 		// To try a batch again that is too large would not help. The worker reports it.
 		if t.Err = failed[topic]; t.Err == nil || isTooLarge(t.Err) {
 			t.Err = err
@@ -88,6 +87,10 @@ func (c *Client) Bounds(ctx context.Context, topics []string) (map[stream.Partit
 	return c.Logs(ctx, NewClock()).Stored(ids)
 }
 
+// rangeWait is how long a broker may hold a fetch of ranges. Their records exist, so it holds one only if it is for
+// partitions that have just been read to their end, and the others should not wait for that.
+const rangeWait = 100 * time.Millisecond
+
 // Ranges are offsets to be read, by partition.
 type Ranges map[stream.Partition]checkpoint.Range
 
@@ -104,16 +107,18 @@ func (all Ranges) starts() map[string]map[int32]kgo.Offset {
 }
 
 // consume returns a consumer that reads from some offsets.
-func (c *Client) consume(from map[string]map[int32]kgo.Offset) (*Consumer, error) {
-	return NewConsumer(append([]kgo.Opt{kgo.ConsumePartitions(from)}, c.options...)...)
+func (c *Client) consume(from map[string]map[int32]kgo.Offset, options ...kgo.Opt) (*Consumer, error) {
+	return NewConsumer(slices.Concat([]kgo.Opt{kgo.ConsumePartitions(from)}, options, c.options)...)
 }
 
 // Consume returns a consumer that reads from where some ranges begin.
-func (c *Client) Consume(all Ranges) (*Consumer, error) { return c.consume(all.starts()) }
+func (c *Client) Consume(all Ranges) (*Consumer, error) {
+	return c.consume(all.starts(), kgo.FetchMaxWait(rangeWait))
+}
 
 // Read calls use for the committed records in ranges that are not empty. It stops after limit. It
 // deletes from unread the partitions that were read to their end. failed holds the topics that
-// cannot be read; these are deleted from unread too.
+// cannot be read; these are deleted from unread too. use may delete a partition to end its reading.
 func (c *Client) Read(ctx context.Context, limit time.Duration, unread Ranges, use func(*kgo.Record)) (failed map[string]error, err error) {
 	return c.read(ctx, limit, unread, use, false)
 }
@@ -128,7 +133,7 @@ func (c *Client) read(ctx context.Context, limit time.Duration, unread Ranges, u
 		return nil, nil
 	}
 	from := unread.starts()
-	client, err := c.consume(from)
+	client, err := c.Consume(unread)
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +166,8 @@ func (c *Client) read(ctx context.Context, limit time.Duration, unread Ranges, u
 					use(rec)
 				}
 			}
-			if n := len(f.Records); ok && n > 0 && f.Records[n-1].Offset+1 >= wanted.To {
+			_, goesOn := unread[id]
+			if n := len(f.Records); ok && n > 0 && (f.Records[n-1].Offset+1 >= wanted.To || !goesOn) {
 				delete(unread, id)
 				done = append(done, id)
 			}

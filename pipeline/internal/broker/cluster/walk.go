@@ -52,7 +52,7 @@ func (c *Client) walk(ctx context.Context, ranges Ranges, visit func(stream.Part
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), // what retention takes meanwhile counts as removed
 		kgo.FetchMaxPartitionBytes(walkPartitionBytes),
 		kgo.FetchMaxBytes(walkFetchBytes),
-		kgo.FetchMaxWait(100 * time.Millisecond),
+		kgo.FetchMaxWait(rangeWait),
 	})...)
 	if err != nil {
 		return err

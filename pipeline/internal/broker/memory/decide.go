@@ -1,5 +1,5 @@
 // Package memory stops the largest pipeline of a process before the process runs out of memory, because the system would
-// otherwise kill all pipelines together.
+// otherwise kill all pipelines together. It also has the budget for what they read (budget.go).
 //
 // Whether memory is short is decided by what the Go runtime has really taken from the system. Which pipeline is the
 // largest is decided by estimates that the workers report between their steps. A step cannot be interrupted, so each

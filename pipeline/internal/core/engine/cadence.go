@@ -151,9 +151,12 @@ func (size *Size) shouldCommitAgain() bool {
 }
 
 // enoughPending reports whether a commit is urgent because many results and dead letters wait, or because it would free
-// many group states. Both thresholds rise with the cost of a commit.
+// many group states. Both thresholds rise with the cost of a commit. That of the memory of dead letters does not.
 func (size *Size) enoughPending() bool {
 	pending := &size.pending
+	if pending.letterBytes > size.letterLimit.Bytes {
+		return true
+	}
 	cost := int(size.costFactor())
 
 	// Urgent is a quarter of the results that a commit usually takes. The weight says how many times the usual memory a

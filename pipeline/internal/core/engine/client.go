@@ -85,6 +85,8 @@ type Fetch struct {
 	// Most is roughly how many results a commit may have. The client sets it under a broker quota. If it is 0, only the
 	// plan's limit applies.
 	Most int
+	// Letters limits the memory of the dead letters that wait for a commit.
+	Letters stream.LetterLimit
 	// Events are the changes of the assignment. They happened before the poll, so they are applied first.
 	Events []Event
 	// Ends has the answers to Request.Ends.

@@ -213,6 +213,7 @@ func (size *Size) applyCommittedOffset(s *shard, p *partition) {
 	p.lastCommit = knownCommit{offset: p.offsets.applied, own: true, committedThrough: s.committedThrough}
 	p.offsets.committed = p.offsets.applied
 	p.uncommitted.deadLetters = nil
+	p.uncommitted.letterBytes = 0
 	p.snapshot.uncommitted = false // A commit now covers the latest snapshot of the open windows.
 	// The next owner rebuilds the open windows from this offset on, so what only earlier records needed can go.
 	replayOffset := s.kind.replayFrom(p, s.committedThrough)

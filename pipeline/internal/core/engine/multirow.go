@@ -304,7 +304,7 @@ func (s *shard) countRecord(p *partition, b *stream.Batch, r *record) error {
 		deadLetter.Reason = s.lateReason()
 		deadLetter.Late = true
 		deadLetter.Record = s.deadLetterRecord(b, r, lateRows)
-		p.uncommitted.deadLetters = append(p.uncommitted.deadLetters, deadLetter)
+		s.addDeadLetter(p, deadLetter)
 	}
 	return nil
 }

@@ -149,6 +149,8 @@ type uncommitted struct {
 	// deadLetters go into the partition's next commit. Their records lie from offsets.committed up to
 	// offsets.applied, or up to offsets.lookedAhead if the gate of spans has applied them early.
 	deadLetters []stream.DeadLetter
+	// letterBytes is the memory of deadLetters.
+	letterBytes int64
 }
 
 // knownCommit is the commit that the broker has for a partition. It lets the worker leave out commits that would change

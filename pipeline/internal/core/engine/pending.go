@@ -25,11 +25,12 @@ type pending struct {
 	// allRead is set if all records of a bounded run are applied, or belong to a blocked shard.
 	allRead bool
 
-	// The next four fields count only shards that are ready.
-	results           int // an estimate of the results that wait
-	shardsWithResults int // how many shards have such results; it is set only in the sum of a size
-	states            int // an estimate of the group states that a commit would free
-	deadLetters       int // the dead letters that wait
+	// The next five fields count only shards that are ready.
+	results           int   // an estimate of the results that wait
+	shardsWithResults int   // how many shards have such results; it is set only in the sum of a size
+	states            int   // an estimate of the group states that a commit would free
+	deadLetters       int   // the dead letters that wait
+	letterBytes       int64 // their memory
 
 	blockedShards int             // how many shards are blocked
 	heldBlocked   windows.Holding // what the windows of the blocked shards hold
@@ -64,6 +65,7 @@ func (s *shard) pendingWork() pending {
 	work.allRead = true
 	for _, p := range s.partitions {
 		work.deadLetters += len(p.uncommitted.deadLetters)
+		work.letterBytes += p.uncommitted.letterBytes
 		// A partition is not read before its first commit, so that commit is urgent.
 		work.hasNewPartition = work.hasNewPartition || p.lastCommit.offset == stream.None
 		work.allRead = work.allRead && p.atBound()
@@ -107,6 +109,7 @@ func (size *Size) sumPending() {
 		}
 		sum.states += work.states
 		sum.deadLetters += work.deadLetters
+		sum.letterBytes += work.letterBytes
 		sum.blockedShards += work.blockedShards
 		sum.heldBlocked.Add(work.heldBlocked)
 		sum.closedThrough = max(sum.closedThrough, work.closedThrough)

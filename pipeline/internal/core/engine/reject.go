@@ -103,9 +103,17 @@ func (s *shard) reject(p *partition, why Reason, d stream.DeadLetter, otherRows 
 		p.uncommitted.counts.countRecord(otherRows, Fates{Skipped: int64(refusedRows)})
 	default:
 		p.uncommitted.counts.countRecord(otherRows, Fates{Bad: int64(refusedRows)})
-		p.uncommitted.deadLetters = append(p.uncommitted.deadLetters, d)
+		s.addDeadLetter(p, d)
 	}
 	return nil
+}
+
+// addDeadLetter keeps a dead letter for the partition's next commit.
+func (s *shard) addDeadLetter(p *partition, d stream.DeadLetter) {
+	p.uncommitted.deadLetters = append(p.uncommitted.deadLetters, d)
+	if s.letterLimit.SizeOf != nil {
+		p.uncommitted.letterBytes += s.letterLimit.SizeOf(d)
+	}
 }
 
 // rejectRow refuses a record that is one row. reason is the text for its dead letter.
@@ -219,7 +227,7 @@ func (s *shard) countLate(p *partition, b *stream.Batch, rows windows.Selection,
 	}
 	for k := range rows.Length() {
 		row := rows.At(k)
-		p.uncommitted.deadLetters = append(p.uncommitted.deadLetters, stream.DeadLetter{
+		s.addDeadLetter(p, stream.DeadLetter{
 			Partition: p.ID,
 			Offset:    b.Offsets[row],
 			Reason:    s.lateReason(),

@@ -84,6 +84,8 @@ type common struct {
 	memoryWait int64
 	// shortenings says, for each limit, how it has cut the wait short since TakeShortenings was last called.
 	shortenings [waitLimits]Shortening
+	// letterLimit is that of the last Fetch.
+	letterLimit stream.LetterLimit
 	// isRollup says that this is the size of a rollup, and not that of window.
 	isRollup bool
 	// rollups is how many rollups the pipeline has.

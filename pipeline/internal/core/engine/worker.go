@@ -116,6 +116,7 @@ func (w *Worker) applyEvents(fetch *Fetch) {
 	}
 	assignmentChanged := len(fetch.Events) > 0
 	for i, size := range w.sizes {
+		size.letterLimit = fetch.Letters
 		size.cadence.startInterval(w.now) // If the last step has committed, the wait for the next commit begins now.
 		for _, event := range fetch.Events {
 			w.eventForSize(event, i).apply(size) // Each size resumes from its own checkpoints.

@@ -91,6 +91,13 @@ type DeadLetter struct {
 	Late      bool // the record came too late, and nothing else is wrong with it
 }
 
+// LetterLimit says how many bytes the dead letters of a worker may hold until their commit is urgent. The zero value has no
+// limit.
+type LetterLimit struct {
+	Bytes  int64
+	SizeOf func(DeadLetter) int64
+}
+
 // Output describes the records of one sink. They hold, in this order:
 //
 //	time, window_size, count, the group's values, window_start and window_end if Timestamps is set,

@@ -34,7 +34,7 @@ type Records struct{}
 // Body implements format.Schemaless.
 func (Records) Body(value []byte) ([]byte, error) {
 	if len(value) > format.MaxValue {
-		return nil, format.SizeError(value)
+		return nil, format.SizeError(len(value))
 	}
 	return bytes.TrimPrefix(value, format.ByteOrderMark), nil
 }

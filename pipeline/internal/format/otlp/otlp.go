@@ -40,7 +40,7 @@ func (Records) For(s spec.Source) format.Schemaless { return Records{Histograms:
 // Body implements format.Schemaless.
 func (Records) Body(value []byte) ([]byte, error) {
 	if len(value) > format.MaxValue {
-		return nil, format.SizeError(value)
+		return nil, format.SizeError(len(value))
 	}
 	return bytes.TrimPrefix(value, format.ByteOrderMark), nil
 }

@@ -20,7 +20,7 @@ import (
 func Body(value []byte) ([]byte, error) {
 	switch {
 	case len(value) > format.MaxValue:
-		return nil, format.SizeError(value)
+		return nil, format.SizeError(len(value))
 	case len(value) > 1 && value[0] == '{' && value[1] != 0 && value[len(value)-1] == '}':
 		return value, nil
 	case isWide(value):

@@ -28,7 +28,7 @@ func (Records) For(s spec.Source) format.Schemaless { return Records{derives: le
 // stay, because they can be the empty cells of a line.
 func (Records) Body(value []byte) ([]byte, error) {
 	if len(value) > format.MaxValue {
-		return nil, format.SizeError(value)
+		return nil, format.SizeError(len(value))
 	}
 	if bytes.HasPrefix(value, []byte("\xff\xfe")) || bytes.HasPrefix(value, []byte("\xfe\xff")) {
 		return nil, errors.New("the value is encoded in UTF-16 or UTF-32, but plain text must be UTF-8")

@@ -185,7 +185,7 @@ func (c *check) probe(ctx context.Context, usable Topics, histories map[stream.P
 		}
 		read := map[string][]*kgo.Record{}
 		_, _ = c.cluster.Read(ctx, 10*time.Second, maps.Clone(ranges), func(r *kgo.Record) {
-			read[r.Topic] = append(read[r.Topic], records.Clone(r))
+			read[r.Topic] = append(read[r.Topic], records.CloneStart(r))
 		})
 		found := c.densities(ctx, usable, func(topic string) []*kgo.Record { return read[topic] })
 		if len(found) == 0 {

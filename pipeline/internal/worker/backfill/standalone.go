@@ -81,7 +81,7 @@ func (j *Job) newStandaloneClient(
 // Poll implements engine.Client. The first call assigns all partitions of the shard. Each call returns the records of
 // at most one pending batch.
 func (c *standaloneClient) Poll(request engine.Request) (engine.Fetch, error) {
-	var fetch engine.Fetch
+	fetch := engine.Fetch{Letters: cluster.LetterLimit()}
 	if !c.assigned {
 		c.assigned = true
 		fetch.Events = c.assignment()

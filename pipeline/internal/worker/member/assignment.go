@@ -46,7 +46,7 @@ func (m *Membership) resume(ids []stream.Partition) {
 		unread := m.unreadRecords()
 		cores := runtime.GOMAXPROCS(0)
 		memoryLimit := debug.SetMemoryLimit(-1) // A negative argument only reads the limit.
-		readerLimit = readersFor(m.Plan.Spec.Sources, unread, cores, memoryLimit)
+		readerLimit = readersFor(m.Plan.Spec.Sources, unread, cores, m.memoryForReaders(memoryLimit))
 	}
 	changes := map[*reader][]change{}
 	for _, id := range ids {

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/memory"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -123,7 +124,8 @@ type partitionFailure struct {
 // reader has made it.
 type pollResult struct {
 	fetches    kgo.Fetches
-	answeredAt int64 // when brokers answered, or an earlier time, in ns on the membership's clock
+	claim      *memory.Claim // its part of the read budget
+	answeredAt int64         // when brokers answered, or an earlier time, in ns on the membership's clock
 	// references counts the chunks that were decoded from the poll and are not released yet, plus one while the reader
 	// is still decoding. The goroutine that brings it to 0 gives the memory of the records back to the recordPool.
 	references atomic.Int32

@@ -68,6 +68,7 @@ type Membership struct {
 	// smallResults says that results aggregate only a few records each, judging by the last commit or by the number of
 	// open groups. The worker sets it, and the readers then fetch less at once.
 	smallResults atomic.Bool
+	readerCount  atomic.Int64 // the length of readers
 	// askingForEnds is true from when the worker asks where partitions end until it takes the answer from endAnswers.
 	// So at most one such question is under way.
 	askingForEnds atomic.Bool
@@ -87,6 +88,7 @@ type Membership struct {
 	// Only the worker's goroutine uses the following fields.
 
 	readers              []*reader
+	furtherReaders       int64                            // its part of the process's count (crowd.go)
 	startOffsets         map[stream.Partition]startOffset // of each partition that the group has assigned to us
 	assignments          map[stream.Partition]assignment  // those of them that a reader was told to read
 	lastAssignmentNumber int64                            // the number of the newest assignment; the first one gets 1
@@ -295,6 +297,7 @@ func (m *Membership) Close() {
 	m.pacer.stir() // Closing a client may wait for a fetch that is being held back.
 	// A reader's client belongs to the reader's goroutine, so we wait for those goroutines before we touch the clients.
 	m.wg.Wait()
+	m.countFurtherReaders(0)
 	for _, r := range m.readers {
 		if r.client != nil { // A reader has no client until it has begun to read its first partition.
 			m.spawn(r.client.Close) // Each client waits for its brokers, so they are closed at the same time.

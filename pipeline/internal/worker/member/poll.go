@@ -49,6 +49,9 @@ func (m *Membership) Poll(req engine.Request) (engine.Fetch, error) {
 		if testing.Testing() {
 			m.workerChunk.overwriteRecords()
 		}
+		if m.isCrowded() { // Usually a reader does this, to save the worker time. Now it may be waiting for the budget.
+			m.releaseChunk(m.workerChunk)
+		}
 		m.chunkPool.put(m.workerChunk)
 		m.workerChunk = nil
 	}
@@ -86,6 +89,7 @@ func (m *Membership) Poll(req engine.Request) (engine.Fetch, error) {
 	// A commit would have to wait if the previous transaction is not complete yet, or if brokers have asked for a pause.
 	fetch.Busy = m.lastTransaction.busy() || m.throttle.paused()
 	fetch.Most = m.throttle.limit() // how many results a commit may have under a quota, or 0 for any number
+	fetch.Letters = cluster.LetterLimit()
 	fetch.Relaxed = m.pacer.relaxed()
 
 	// If the membership was cancelled, other errors are only consequences of that.
@@ -131,6 +135,7 @@ func (m *Membership) awaitInput() map[stream.Partition]stream.End {
 func (m *Membership) caughtUp() {
 	m.releaseFreeChunks()
 	m.recordPool.giveUpBytes()
+	m.countFurtherReaders(0)
 	for id, start := range m.startOffsets {
 		m.startOffsets[id] = startOffset{offset: start.offset, unread: 0}
 	}

@@ -34,12 +34,12 @@ import (
 type recordPool struct {
 	buffers batchbuffers.Pool // the bytes of the records that were compressed (poolbytes.go)
 
-	mu           sync.Mutex // guards the following fields, and the counts of the slabs
-	slabs        []*slab    // all slabs, free or not, except those that were given up
-	current      *slab      // the slab from which the next batch is carved if it fits, or nil
-	out          int        // how many records of the slabs are out
-	period       period     // the current period
-	previousPeak int        // the peak of the period before
+	mu       sync.Mutex // guards the following fields, and the counts of the slabs
+	slabs    []*slab    // all slabs, free or not, except those that were given up
+	current  *slab      // the slab from which the next batch is carved if it fits, or nil
+	out      int        // how many records of the slabs are out
+	period   period     // the current period
+	pollSize int        // the most records that a recent poll has had
 }
 
 // period is the pool's unit of time. It is long enough for the records that were out at its start to come back, and is
@@ -49,7 +49,6 @@ type period struct {
 	polls      int // how many polls have come back in this period
 	outAtStart int // how many records were out when it began
 	returned   int // how many records have come back in it
-	peak       int // the most records that were out at once in it
 }
 
 const (
@@ -78,17 +77,15 @@ func (p *recordPool) GetRecords(n int) []kgo.Record {
 		}
 	}
 	p.out += n
-	p.period.peak = max(p.period.peak, p.out)
 	s.touched = p.period.number
 	return s.carve(n)
 }
 
-// freeSlab returns a free or new slab with room for n records, and for as many as are likely to be out together with
+// freeSlab returns a free or new slab with room for n records, and for as many as are likely to be polled together with
 // them. The caller holds the lock.
 func (p *recordPool) freeSlab(n int) *slab {
-	recentPeak := max(p.previousPeak, p.period.peak)
 	// A single record that is out holds up its whole slab, and maxSlabRecords limits how much memory that is.
-	size := max(n, minSlabRecords, min(maxSlabRecords, recentPeak))
+	size := max(n, minSlabRecords, min(maxSlabRecords, p.pollSize))
 	for _, s := range p.slabs {
 		// A slab that is much too large is left alone, so that it is given up when little is read.
 		if s.carved == 0 && len(s.records) >= size && len(s.records) <= slabFit*size {
@@ -122,6 +119,7 @@ func (p *recordPool) release(poll *pollResult) {
 	remaining := poll.references.Add(-1)
 	if remaining == 0 {
 		p.put(poll.fetches)
+		poll.claim.Release()
 	}
 }
 
@@ -136,6 +134,7 @@ func (p *recordPool) put(fetches kgo.Fetches) {
 			s, index = p.find(f.Records[i], s)
 			if s == nil { // The record's slab was given up, or kgo did not get the record from this pool.
 				p.buffers.GiveUp(someBytes(f.Records[i]))
+				*f.Records[i] = kgo.Record{} // Any pointer to its slab that is left would keep its bytes alive.
 				i++
 				continue
 			}
@@ -147,6 +146,8 @@ func (p *recordPool) put(fetches kgo.Fetches) {
 			}
 		}
 	})
+	p.current = nil // A slab that served many polls would keep the bytes of all of them alive.
+	p.pollSize = max(fetches.NumRecords(), p.pollSize/2)
 	p.countPoll()
 	p.mu.Unlock()
 	p.clearSlabs(allReturned)
@@ -224,8 +225,7 @@ func (p *recordPool) countPoll() {
 
 	p.giveUpSlabs(func(s *slab) bool { return s.touched < p.period.number-1 })
 	p.buffers.EndPeriod()
-	p.previousPeak = p.period.peak
-	p.period = period{number: p.period.number + 1, outAtStart: p.out, peak: p.out}
+	p.period = period{number: p.period.number + 1, outAtStart: p.out}
 }
 
 // giveUpBytes leaves all fetched bytes to the garbage collector. That includes the slabs that are not free, since a

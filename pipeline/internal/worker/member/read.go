@@ -52,13 +52,14 @@ type reader struct {
 
 	// Only the reader's goroutine uses the following fields. Membership.Close closes the client once that has ended.
 
-	client    *cluster.Consumer // nil until the reader begins to read its first partition
-	ownsBytes bool              // no hook of the client can keep the bytes of records, so they may be used again
-	fetchSize fetchSize
-	decoder   *records.Decoder
-	cursors   map[stream.Partition]*cursor // the next offset and the assignment number of each partition that is read
-	polledAt  int64                        // when the last poll ended, in ns on the membership's clock
-	lookups   []*lookup                    // includes all lookups of writer schemas that are under way
+	client      *cluster.Consumer // nil until the reader begins to read its first partition
+	ownsBytes   bool              // no hook of the client can keep the bytes of records, so they may be used again
+	fetchSize   fetchSize
+	savesMemory bool // it keeps no buffers for later batches (crowd.go)
+	decoder     *records.Decoder
+	cursors     map[stream.Partition]*cursor // the next offset and the assignment number of each partition that is read
+	polledAt    int64                        // when the last poll ended, in ns on the membership's clock
+	lookups     []*lookup                    // includes all lookups of writer schemas that are under way
 	// waitedForLookups is how long the decoding of the current poll has waited for writer schemas (schemawait.go).
 	waitedForLookups time.Duration
 }
@@ -72,6 +73,8 @@ func (m *Membership) newReader() *reader {
 		hasChanges: make(chan struct{}, 1),
 	}
 	m.readers = append(m.readers, r)
+	m.readerCount.Add(1)
+	m.countFurtherReaders(int64(len(m.readers) - 1))
 	if len(m.readers) > usualReaders { // The pool begins with enough chunks for the usual readers only.
 		m.chunkPool.grow(chunksPerReader)
 	}
@@ -149,13 +152,11 @@ func (r *reader) run() {
 func (r *reader) poll(ctx context.Context) *pollResult {
 	r.releaseFreeChunks() // A chunk that is rarely needed would otherwise hold up all memory of an old poll.
 	shortOfMemory := r.ShortOfMemory != nil && r.ShortOfMemory()
-	if shortOfMemory {
-		r.recordPool.buffers.GiveUpAll()
-	}
+	r.saveMemory(shortOfMemory || r.isCrowded())
 	totalBytes, partitionBytes := r.fetchSize.next(fetchConditions{
 		smallResults:  r.smallResults.Load(),
 		shortOfMemory: shortOfMemory,
-	})
+	}, r.client.FittingFetch())
 	r.client.UpdateFetchMaxBytes(totalBytes, partitionBytes)
 
 	hasToWait := r.client.BufferedFetchRecords() == 0
@@ -167,7 +168,7 @@ func (r *reader) poll(ctx context.Context) *pollResult {
 	if hasToWait {
 		answeredAt = max(answeredAt, r.clock.At(r.Pauses.earliestAnswer(now)))
 	}
-	return &pollResult{fetches: fetches, answeredAt: answeredAt}
+	return &pollResult{fetches: fetches, claim: r.client.TakeClaim(), answeredAt: answeredAt}
 }
 
 // dispatchProgress is how far the decoding of one poll has come. It is passed from partition to partition, because the

@@ -26,7 +26,7 @@ const (
 )
 
 // readersFor returns how many readers a membership may have, which is at least 1. unread is the number of records that
-// it has to catch up with, and memoryLimit is Go's memory limit in bytes. A reader is started only if it also gets a
+// it has to catch up with, and memoryLimit is its part of Go's memory limit in bytes. A reader is started only if it also gets a
 // partition.
 //
 // For example, 5,000 unread OTLP records would be worth 11 readers. With 8 cores they get 8, or 3 within 256 MiB.

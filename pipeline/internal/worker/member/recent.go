@@ -28,7 +28,7 @@ func (cur *cursor) copyRecent(f kgo.FetchTopicPartition) (last []*kgo.Record) {
 	from := max(len(f.Records)-cluster.TailLeast, 0) // TailLeast is 16.
 	for _, rec := range f.Records[from:] {
 		if !rec.Attrs.IsControl() {
-			last = append(last, records.Clone(rec))
+			last = append(last, records.CloneStart(rec))
 		}
 	}
 	return last

@@ -1,0 +1,149 @@
+"""Checks that every command stays within 1 GiB on backlogs, large records and bad records.
+
+Each command runs in a control group with that limit if the machine allows one. SCALE multiplies the pipelines of `crowd`, the
+records of `large` and `bad`, and the partitions of `start`.
+"""
+
+import base64
+import contextlib
+import os
+import random
+import time
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from typing import NamedTuple
+
+import harness
+from harness import AGGRUN, BROKERS, WORK, Object, expect
+from processes import Process
+
+LIMIT = 1 << 30
+HOUR = 1_767_225_600_000  # in ms; all records lie in the hour that begins then
+RANGE = ("--from", "2026-01-01T00:00:00Z", "--to", "2026-01-01T01:00:00Z")
+
+
+class Cost(NamedTuple):
+    peak: int  # bytes
+    idle: float  # seconds in which the process has used no CPU
+
+
+@contextlib.contextmanager
+def control_group() -> Iterator[list[str]]:
+    """Yields what a command line has to begin with to run in a child of our control group, which is nothing if there is none."""
+    groups = dict(line.split(":")[1:] for line in Path("/proc/self/cgroup").read_text().splitlines())
+    root, setting = (f"memory{groups['memory']}", "memory.limit_in_bytes") if "memory" in groups else (f".{groups['']}", "memory.max")
+    group = Path("/sys/fs/cgroup") / root / harness.unique("aggrun")
+    with contextlib.ExitStack() as stack:
+        prefix = ["sh", "-c", f'echo $$ >{group}/cgroup.procs && exec "$@"', "sh"]
+        try:
+            group.mkdir()
+            stack.callback(group.rmdir)
+            (group / setting).write_text(str(LIMIT))
+        except OSError:
+            prefix = []
+        yield prefix
+
+
+def measure(what: str, *arguments: str | Path, codes: tuple[int, ...] = (0,)) -> Cost:
+    log = WORK / f"{harness.unique('memory')}.log"
+    began = time.monotonic()
+    peak, cpu = 0, 0.0
+    with control_group() as prefix, Process([*prefix, AGGRUN, *arguments, "--brokers", BROKERS], log) as process:
+        while process.poll() is None and peak < LIMIT:
+            peak = max(peak, harness.peak_bytes(process.pid))
+            cpu = process.cpu_seconds()
+            time.sleep(0.01)
+    seconds = time.monotonic() - began
+    told = f"{what}: {peak >> 20} MiB, {seconds:.1f} s, {cpu:.1f} s of CPU, {'in a' if prefix else 'without a'} control group"
+    expect(peak < LIMIT and process.returncode in codes, f"{told}, exit code {process.returncode}\n{log.read_text()[-2000:]}")
+    print("ok ", told, flush=True)
+    return Cost(peak, seconds - cpu)
+
+
+def run(what: str, spec: Path, *flags: str) -> Cost:
+    return measure(what, "run", "-f", spec, "--until-end", "--memory-limit", "1GiB", *flags)
+
+
+def fill(topic: str, partitions: int, values: Iterable[bytes], compresses: bool) -> None:
+    settings = {"compression.type": "zstd" if compresses else "none", "message.max.bytes": 12_000_000, "linger.ms": 50}
+    producer = harness.producer(settings)
+    if topic not in harness.topics():
+        harness.create_topics([topic], partitions, harness.FOR_EVER | {"max.message.bytes": "12000000"})
+    unsent = 0
+    for i, value in enumerate(values):
+        producer.produce(topic, value, partition=i % partitions, timestamp=HOUR + i)
+        unsent += len(value)
+        if unsent > 50e6:
+            producer.flush()
+            unsent = 0
+    producer.flush()
+
+
+def padded(count: int, size: int, compresses: bool, end: bytes = b"}") -> Iterator[bytes]:
+    padding = b"a" * size if compresses else base64.b64encode(os.urandom(size))[:size]
+    return (b'{"v":%d,"pad":"%s"%s' % (i, padding, end) for i in range(count))
+
+
+def spec_of(topic: str, count: int = 1, where: str = "v >= 0") -> Path:
+    pipeline: Object = {"source": {"topics": [topic], "format": "json", "where": where}, "window": "1h", "operations": ["mean"]}
+    names = [f"{topic}-{count}-{i}" for i in range(count)]
+    return harness.write_spec(topic, {name: pipeline | {"sink": {"topic": name, "format": "json", "config": harness.FOR_EVER}} for name in names})
+
+
+def other_commands(what: str, topic: str, spec: Path) -> None:
+    """The exit codes 1 and 2 are for what these commands find in the records."""
+    for verb, *flags in (["plan"], ["backfill", "--overwrite", *RANGE], ["audit", *RANGE], ["explain", "--at", "2026-01-01T00:30:00Z"]):
+        measure(f"{what}: {verb}", verb, "-f", spec, *flags, codes=(0, 1, 2))
+    measure(f"{what}: init", "init", topic, codes=(0, 1))
+    measure(f"{what}: tail", "tail", topic, "-n", "200", codes=(0, 1))
+
+
+def crowd(topic: str, scale: int, compresses: bool) -> None:
+    """Pipelines with little state catch up on 150 MB of JSON with 100 fields."""
+    rng = random.Random(1)
+    rows = [b"".join(b',"field_%d":%d.5' % (f, rng.randrange(7 if compresses else 10**6)) for f in range(100)) for _ in range(20)]
+    fill(topic, 4, (b'{"v":%d%s}' % (i, rows[i % len(rows)]) for i in range(90_000)), compresses)
+    one = run(f"{topic}: one pipeline", spec_of(topic))
+    many = run(f"{topic}: {12 * scale} pipelines", spec_of(topic, 12 * scale))
+    expect(scale > 1 or many.peak <= 2 * one.peak, "twelve pipelines need more than twice the memory of one")
+
+
+def large(topic: str, scale: int, compresses: bool) -> None:
+    """A worker starts with an edited spec behind records of 10 MB, which are too large, and behind good ones of 1 MB."""
+    for name, count, size in ((f"{topic}-10mb", 200, 10_000_000), (f"{topic}-1mb", 1000, 1_000_000)):
+        fill(name, 1, padded(10, 10, compresses), compresses)
+        run(f"{name}: the first version", spec_of(name), "--close-open")
+        fill(name, 1, padded(count * scale, size, compresses), compresses)
+        edited = spec_of(name, where="v == 3")
+        measure(f"{name}: run", "run", "-f", edited, "--until-end", "--memory-limit", "1GiB", codes=(0, 1))
+        other_commands(name, name, edited)
+        harness.delete_topics({name})
+
+
+def bad(topic: str, scale: int, compresses: bool) -> None:
+    """A backlog has 20,000 bad records of 100 kB."""
+    fill(topic, 1, padded(10, 10, compresses), compresses)
+    fill(topic, 1, padded(20_000 * scale, 100_000, compresses, end=b""), compresses)
+    run(f"{topic}: run", spec_of(topic), "--close-open")
+    other_commands(topic, topic, spec_of(topic))
+
+
+def start(topic: str, scale: int, compresses: bool) -> None:
+    """The checks of a start read the last records of 64 partitions, which have 900 kB each."""
+    fill(topic, 64 * scale, padded(17 * 64 * scale, 900_000, compresses), compresses)
+    cost = run(f"{topic}: run", spec_of(topic), "--start", "latest")
+    expect(cost.idle < 10, f"the start has waited for {cost.idle:.0f} s")
+
+
+def main() -> None:
+    parts = {part.__name__: part for part in (crowd, large, bad, start)}
+    options = harness.options(parts, scale=1, kinds="zstd,plain")
+    for name in options.parts:
+        for kind in options.kinds.split(","):
+            topic = harness.unique(f"{name}-{kind}")
+            with harness.cleaning_up(topic):
+                parts[name](topic, options.scale, kind == "zstd")
+
+
+if __name__ == "__main__":
+    main()

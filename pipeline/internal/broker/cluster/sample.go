@@ -1,0 +1,101 @@
+package cluster
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/aggrun/aggrun/pipeline/internal/broker/memory"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// This file keeps a sample of records within its share of the read budget.
+//
+// Once the sample has its share, a partition is cut short if it would get more than an equal part of it. That partition
+// is then read again from its end, by as many offsets as have fitted, because checks care most about the newest records.
+
+// sample collects copies of the records in some ranges.
+type sample struct {
+	claim      *memory.Claim
+	partitions map[stream.Partition]*sampled
+	hasRecords map[string]bool // by topic
+}
+
+// sampled is what a sample has of one partition.
+type sampled struct {
+	records []*kgo.Record
+	bytes   int64
+}
+
+// sample returns the committed records of some ranges by topic, or as many of the last ones as fit. Those of a partition
+// follow each other without a gap, and each topic gets at least one. failed is as in Read.
+func (c *Client) sample(ctx context.Context, ranges Ranges) (byTopic map[string][]*kgo.Record, failed map[string]error, err error) {
+	s := sample{claim: memory.ReadBudget.Claim(), partitions: map[stream.Partition]*sampled{}, hasRecords: map[string]bool{}}
+	defer s.claim.Release()
+	for id := range ranges {
+		s.partitions[id] = &sampled{}
+	}
+
+	unread := maps.Clone(ranges)
+	ends := Ranges{}
+	failed, err = c.Read(ctx, tailLimit, unread, func(r *kgo.Record) {
+		id := stream.Partition{Topic: r.Topic, ID: r.Partition}
+		if _, isWanted := unread[id]; !isWanted || s.tryAdd(id, r) {
+			return
+		}
+		delete(unread, id)
+		if fitted := r.Offset - ranges[id].From; len(s.partitions[id].records) > 0 {
+			const marker = 1 // The last offset may end a transaction.
+			ends[id] = checkpoint.Range{From: max(ranges[id].To-fitted-marker, ranges[id].From), To: ranges[id].To}
+		}
+	})
+	if err == nil {
+		_, err = c.Read(ctx, tailLimit, ends, s.replacer()) // A topic that fails only now keeps its earlier records.
+	}
+
+	byTopic = map[string][]*kgo.Record{}
+	for _, id := range slices.SortedFunc(maps.Keys(ranges), stream.Partition.Compare) {
+		byTopic[id.Topic] = append(byTopic[id.Topic], s.partitions[id].records...)
+	}
+	return byTopic, failed, err
+}
+
+// tryAdd adds a record of a partition, and reports whether there was room for it.
+func (s *sample) tryAdd(id stream.Partition, r *kgo.Record) bool {
+	p := s.partitions[id]
+	kept := records.CloneStart(r)
+	size := records.Size(kept)
+	equalPart := s.claim.Share() / int64(len(s.partitions))
+	if s.claim.IsFull() && p.bytes+size > equalPart && s.hasRecords[id.Topic] {
+		return false
+	}
+	p.records = append(p.records, kept)
+	p.bytes += size
+	s.claim.Add(size)
+	s.hasRecords[id.Topic] = true
+	return true
+}
+
+// replacer returns a function that puts newer records in the place of those of their partition. It keeps the last of them
+// that need no more memory, and at least one.
+func (s *sample) replacer() func(*kgo.Record) {
+	room := map[*sampled]int64{}
+	return func(r *kgo.Record) {
+		p := s.partitions[stream.Partition{Topic: r.Topic, ID: r.Partition}]
+		if _, isEmptied := room[p]; !isEmptied {
+			room[p] = p.bytes
+			*p = sampled{}
+		}
+		kept := records.CloneStart(r)
+		p.records = append(p.records, kept)
+		p.bytes += records.Size(kept)
+		for p.bytes > room[p] && len(p.records) > 1 {
+			p.bytes -= records.Size(p.records[0])
+			p.records[0] = nil
+			p.records = p.records[1:]
+		}
+	}
+}
