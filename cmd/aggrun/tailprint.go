@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -64,19 +65,40 @@ func (t *tailing) printLast(ctx context.Context, n int) error {
 	}
 }
 
+// tailBytes limits the records that tail holds in order to sort them.
+const tailBytes = 128 << 20
+
 // readLast returns the last n records that are to be printed, and how many it has read.
 func (t *tailing) readLast(ctx context.Context, reader *results.Reader, n int) (past []*kgo.Record, read int, err error) {
+	held := 0
 	for !reader.AtEnd() && ctx.Err() == nil {
 		records, err := reader.Poll(ctx)
 		if err != nil {
 			return nil, 0, err
 		}
 		t.versions.Add(records)
-		past, read = append(past, records...), read+len(records)
+		read += len(records)
+		held += results.SizeOf(records...)
+		for _, r := range records {
+			past = append(past, results.Clone(r))
+		}
+		if held > 2*tailBytes {
+			past = t.last(past, n)
+			held = results.SizeOf(past...)
+			if held > tailBytes {
+				return nil, 0, fmt.Errorf("the last %d records have more than %d MiB. Give a smaller -n, or use --since, which "+
+					"prints records as it reads them", n, tailBytes>>20)
+			}
+		}
 	}
-	past = t.wanted(past)
-	slices.SortStableFunc(past, func(a, b *kgo.Record) int { return a.Timestamp.Compare(b.Timestamp) })
-	return past[max(0, len(past)-n):], read, nil
+	return t.last(past, n), read, nil
+}
+
+// last returns the last n of some records that are to be printed.
+func (t *tailing) last(records []*kgo.Record, n int) []*kgo.Record {
+	records = t.wanted(records)
+	slices.SortStableFunc(records, func(a, b *kgo.Record) int { return a.Timestamp.Compare(b.Timestamp) })
+	return slices.Delete(records, 0, max(0, len(records)-n))
 }
 
 // printSince prints all records from a time on. To tell which are replaced without holding them, it reads them twice.

@@ -63,8 +63,8 @@ func TestViewKeepsResultsInLineProtocol(t *testing.T) {
 		Headers: []kgo.RecordHeader{{Key: "aggrun-groups", Value: []byte("host")}},
 	}})
 	got, err := newDecoder(nil).decode(t.Context(), w.kept[0])
-	if err != nil || !got.IsResult() || got.Number("mean_x") != 15 || sizeOf(w.kept...) != 62 {
-		t.Errorf("got %+v in %d bytes, %v", got, sizeOf(w.kept...), err)
+	if err != nil || !got.IsResult() || got.Number("mean_x") != 15 || SizeOf(w.kept...) != 62 {
+		t.Errorf("got %+v in %d bytes, %v", got, SizeOf(w.kept...), err)
 	}
 }
 

@@ -197,14 +197,12 @@ func (w *view) keep(polled []*kgo.Record) {
 			}
 			backfilled = true
 		}
-		kept := records.Clone(r)
-		kept.Context = r.Context
-		w.kept = append(w.kept, kept)
+		w.kept = append(w.kept, Clone(r))
 	}
 	if backfilled { // Its old windows must not push out the last ones.
 		w.kept = withoutReplaced(w.kept)
 	}
-	if len(w.kept) > viewRecords || sizeOf(w.kept...) > viewBytes {
+	if len(w.kept) > viewRecords || SizeOf(w.kept...) > viewBytes {
 		w.kept = trimmed(w.kept)
 	}
 }
@@ -229,10 +227,10 @@ func trimmed(all []*kgo.Record) (kept []*kgo.Record) {
 	sizes := map[string]int{}
 	for _, r := range all {
 		counts[r.Topic]++
-		sizes[r.Topic] += sizeOf(r)
+		sizes[r.Topic] += SizeOf(r)
 	}
 	count := len(all)
-	size := sizeOf(all...)
+	size := SizeOf(all...)
 	for _, r := range all {
 		tooMany := count > viewRecords && counts[r.Topic] > viewRecords/len(counts)
 		tooLarge := size > viewBytes && sizes[r.Topic] > viewBytes/len(sizes)
@@ -242,14 +240,21 @@ func trimmed(all []*kgo.Record) (kept []*kgo.Record) {
 		}
 		count--
 		counts[r.Topic]--
-		size -= sizeOf(r)
-		sizes[r.Topic] -= sizeOf(r)
+		size -= SizeOf(r)
+		sizes[r.Topic] -= SizeOf(r)
 	}
 	return kept
 }
 
-// sizeOf returns how many bytes some records count against viewBytes.
-func sizeOf(all ...*kgo.Record) (bytes int) {
+// Clone returns a copy of a polled record that does not keep the memory of its fetch alive.
+func Clone(r *kgo.Record) *kgo.Record {
+	kept := records.Clone(r)
+	kept.Context = r.Context
+	return kept
+}
+
+// SizeOf returns the bytes of the keys and values of records.
+func SizeOf(all ...*kgo.Record) (bytes int) {
 	for _, r := range all {
 		bytes += len(r.Key) + len(r.Value)
 	}

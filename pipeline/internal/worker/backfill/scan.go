@@ -123,6 +123,9 @@ type scanner struct {
 // RecordsPerBatch is the most records that are decoded together. The records of a batch share a floor.
 const RecordsPerBatch = 1024
 
+// bytesPerBatch ends a batch of large records early, because it would keep many fetches in memory.
+const bytesPerBatch = 2 << 20
+
 // scanSource scans the offsets in toScan, which it empties, and completes the partitions of a layout and their windows.
 func scanSource(ctx context.Context, t *task, located *layout, toScan cluster.Ranges) (findings, error) {
 	// The scan has a decoder of its own, because records outside the windows must add no field to the sink's schema.
@@ -211,14 +214,18 @@ func ReadBatches(
 	ctx context.Context, c *cluster.Client, ranges cluster.Ranges, progress func(done, total int64), use func([]*kgo.Record) error,
 ) error {
 	var batch []*kgo.Record
+	var bytes int64
 	err := cluster.ReadAll(ctx, c, ranges, progress, func(r *kgo.Record) (err error) {
-		isFull := len(batch) == RecordsPerBatch
+		isFull := len(batch) == RecordsPerBatch || bytes >= bytesPerBatch
 		isOtherPartition := len(batch) > 0 && partitionOf(r) != partitionOf(batch[0])
 		if isFull || isOtherPartition {
 			err = use(batch)
+			clear(batch)
 			batch = batch[:0]
+			bytes = 0
 		}
 		batch = append(batch, r)
+		bytes += records.Size(r)
 		return err
 	})
 	if err == nil && len(batch) > 0 {
