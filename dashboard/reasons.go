@@ -14,8 +14,11 @@ import (
 
 // This file words what a verdict can be about, each with what follows by itself or what to do.
 
-// refused is the verdict on a shard whose sink refuses results.
+// refused is the verdict on a shard that is paused, or whose sink refuses results.
 func refused(p *status.Pipeline, s *pipeline.ShardStatus, now time.Time) Verdict {
+	if s.Stopped.IsPaused() {
+		return Verdict{Broken, "Reading of " + s.Stopped.Topics + " is paused", sentence(s.Stopped.Reason)}
+	}
 	more := sentence(s.Stopped.Reason) + " The results are kept, so nothing is lost."
 	if next := time.Duration(s.Stopped.Next - p.Clock(now)); next > 0 {
 		more += " The next retry is in " + Seconds(next) + "."

@@ -88,7 +88,7 @@ func (s *standing) why(shard *pipeline.ShardStatus, waited []*pipeline.Partition
 	}
 	switch late := time.Duration(clock - closes); {
 	case shard.Stopped.Reason != "":
-		return "The window will be written when the sink topic accepts results again."
+		return "The window will be written " + whenResumed(shard)
 	case shard.Replaying:
 		return "The window is being restored by reading its records again."
 	case len(waited) == 0:
@@ -160,4 +160,12 @@ func silentOf(shard *pipeline.ShardStatus) string {
 		return "1 idle partition is not waited for"
 	}
 	return dashboard.Digits(int64(n)) + " idle partitions are not waited for"
+}
+
+// whenResumed ends a sentence about the results of a shard that is paused, or whose sink refuses them.
+func whenResumed(shard *pipeline.ShardStatus) string {
+	if shard.Stopped.IsPaused() {
+		return "when the source is read again."
+	}
+	return "when the sink topic accepts results again."
 }

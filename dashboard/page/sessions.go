@@ -15,7 +15,7 @@ func (s *standing) nextSession(shard *pipeline.ShardStatus, now time.Time) *Next
 	n, waited, w := s.newNext(shard), waitedFor(shard), s.Plan.Spec.Window
 	switch {
 	case shard.Stopped.Reason != "":
-		n.Text = "Sessions will be written when the sink topic accepts results again."
+		n.Text = "Sessions will be written " + whenResumed(shard)
 	case shard.Replaying:
 		n.Text = "Open sessions are being restored by reading their records again."
 	case shard.Due == pipeline.None:

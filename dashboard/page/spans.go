@@ -16,7 +16,7 @@ func (s *standing) nextSpan(shard *pipeline.ShardStatus, now time.Time) *Next {
 	n, spans := s.newNext(shard), s.Plan.Spec.Window.Spans
 	switch {
 	case shard.Stopped.Reason != "":
-		n.Text = "Spans will be written when the sink topic accepts results again."
+		n.Text = "Spans will be written " + whenResumed(shard)
 	case shard.Replaying:
 		n.Text = "Open spans are being restored by reading their records again."
 	case s.Plan.Spec.Window.Empty && !slices.ContainsFunc(shard.Partitions, func(q pipeline.PartitionStatus) bool { return q.Largest != pipeline.None }):

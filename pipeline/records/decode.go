@@ -78,7 +78,7 @@ func (d *Decoder) Decode(ctx context.Context, id stream.Partition, records []*kg
 		}
 		hasHeaders = hasHeaders || len(r.Headers) > 0
 		if r.Value == nil || len(r.Value) == 0 && t.schemaless != nil {
-			rs.batch.Tombstones = append(rs.batch.Tombstones, r.Offset)
+			rs.addWithoutValue(r)
 			continue
 		}
 		if err := d.decodeRecord(ctx, place, r, rs); err != nil {

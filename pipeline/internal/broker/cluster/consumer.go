@@ -26,7 +26,8 @@ type Consumer struct {
 	batch *Decompressor
 	meter *meter
 	// polled is the claim of the last poll, unless the caller has taken it over.
-	polled atomic.Pointer[memory.Claim]
+	polled    atomic.Pointer[memory.Claim]
+	stepsOver bool // see StepOver
 }
 
 // NewConsumer returns a consumer. options name the brokers and the partitions, and win over the usual ones.
@@ -77,7 +78,11 @@ func (c *Consumer) PollFetches(ctx context.Context) kgo.Fetches {
 				if len(p.Records) > 0 && isTooLarge(p.Err) {
 					c.resumeAfter(p.Records[len(p.Records)-1])
 				}
+				offset, isUndecoded := undecodedAt(p.Err)
 				p.Err = errorOf(*p)
+				if c.stepsOver && isUndecoded && p.Err != nil {
+					c.stepOver(ctx, topic.Topic, p, offset)
+				}
 			}
 		}
 	}
@@ -90,16 +95,5 @@ func (c *Consumer) resumeAfter(last *kgo.Record) {
 	c.SetOffsets(map[string]map[int32]kgo.EpochOffset{last.Topic: {last.Partition: next}})
 }
 
-// AfterLargeBatch returns the offset behind a batch beyond MaxBatch. ok is false if err is not about such a batch.
-func AfterLargeBatch(err error) (offset int64, ok bool) {
-	large, ok := errors.AsType[*kgo.ErrDecompressTooLarge](err)
-	if !ok {
-		return 0, false
-	}
-	return large.NextOffset, true
-}
-
-func isTooLarge(err error) bool {
-	_, ok := AfterLargeBatch(err)
-	return ok
-}
+// isTooLarge reports whether err is about a batch beyond MaxBatch.
+func isTooLarge(err error) bool { return errors.As(err, new(*kgo.ErrDecompressTooLarge)) }

@@ -226,7 +226,7 @@ func (f *fetcher) ask(ctx context.Context, node int32, ids []stream.Partition, r
 func recordsIn(p *kmsg.FetchResponseTopicPartition, id stream.Partition, from int64, batches *Decompressor) (Fetched, error) {
 	options := kgo.ProcessFetchPartitionOpts{Topic: id.Topic, Partition: id.ID, Offset: from, IsolationLevel: kgo.ReadCommitted()}
 	processed, next := kgo.ProcessFetchPartition(options, p, batches, nil)
-	return Fetched{Records: processed.Records, Next: next}, errorOf(processed)
+	return Fetched{Records: processed.Records, Next: next}, describeUnreadable(id, p, processed)
 }
 
 // EpochEnd says where the records of later leaders begin in a log. Epoch is that of the records before Offset, or NoEpoch

@@ -37,7 +37,7 @@ type Kind struct {
 	codes    []int // of registries, in their API
 }
 
-// ErrCorrupt is part of the error of a batch that its codec cannot read.
+// ErrCorrupt is part of the error of a batch that fails its checksum, or that its codec cannot read.
 var ErrCorrupt = errors.New("its content is corrupt")
 
 // The kinds of errors.
@@ -66,8 +66,8 @@ var (
 			kerr.UnsupportedForMessageFormat, kerr.OffsetMetadataTooLarge,
 		},
 	}
-	// Corrupt batches have passed Kafka's checksum, so they were not damaged on their way.
-	Corrupt = &Kind{Meaning: "a batch of records cannot be decompressed", Starting: Wait, Running: Wait, Lasting: true, own: ErrCorrupt}
+	// A source's corrupt batch pauses only its shard, so this kind is for the other topics that a pipeline reads.
+	Corrupt = &Kind{Meaning: "a batch of records in a topic other than a source is damaged", Starting: Wait, Running: Wait, Lasting: true, own: ErrCorrupt}
 	Invalid = &Kind{
 		Meaning: "a sink's name, configuration or schema was rejected", Starting: Stop, Running: Stop,
 		brokers: []*kerr.Error{

@@ -51,6 +51,7 @@ type ownership struct {
 	shards     []*shard                    // those with at least one partition here, sorted by name
 	byName     map[string]*shard           // the same shards
 	shardNames map[stream.Partition]string // a cache of Plan.Shard
+	released   map[string]*pausedShard     // by name, the shards that are assigned but paused, and so are not here
 
 	leaderCounts    map[string]int32 // by topic, how many partitions the leader knows
 	committedCounts map[string]int32 // by topic, how many partitions the group has committed
@@ -65,6 +66,7 @@ func newOwnership() ownership {
 	return ownership{
 		byName:     map[string]*shard{},
 		shardNames: map[stream.Partition]string{},
+		released:   map[string]*pausedShard{},
 	}
 }
 
@@ -103,6 +105,7 @@ func (e Synced) apply(size *Size) {
 	for _, id := range e.Owned {
 		size.assignedCounts[size.shardName(id)]++
 	}
+	maps.DeleteFunc(size.released, func(name string, _ *pausedShard) bool { return size.assignedCounts[name] == 0 })
 	size.leaderCounts = e.Counts
 	size.countPartitions()
 }
@@ -138,6 +141,9 @@ func (e Assigned) apply(size *Size) {
 	size.countPartitions()
 	for _, pos := range e.Positions {
 		name := size.shardName(pos.Partition)
+		if size.released[name] != nil {
+			continue
+		}
 		s := size.byName[name]
 		if s == nil {
 			s = newShard(size.common, name, size.plan.Sink(pos.Topic))
@@ -200,7 +206,7 @@ func (size *Size) updateShardCounts() {
 	}
 	size.awaitsShard = false
 	for name := range size.partitionCounts {
-		if size.assignedCounts[name] > 0 && size.byName[name] == nil {
+		if size.assignedCounts[name] > 0 && size.byName[name] == nil && size.released[name] == nil {
 			size.awaitsShard = true
 		}
 	}

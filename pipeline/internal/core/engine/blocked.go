@@ -64,14 +64,18 @@ func (r *Refused) refusalOf(part commitPart) (Refusal, bool) {
 	return refusal, ok && (part.hasResults || part.hasPartials)
 }
 
-// Stopped describes a shard that is blocked until its sink accepts results.
+// Stopped describes a shard that is blocked until its sink accepts results, or that is paused.
 type Stopped struct {
 	Shard  string
 	Sink   string // the topic that gets the shard's results
-	Reason string // why they are refused, as the client reported it
+	Reason string // why they are refused, as the client reported it, or why the shard is paused
 	Since  int64  // the clock time at which the shard was blocked, in ns like Fetch.Now
-	Next   int64  // the clock time at which it is retried
+	Next   int64  // the clock time at which it is retried, unless it is paused
+	Topics string // the source topics of a paused shard in words, or "" if it is blocked by its sink
 }
+
+// IsPaused reports whether the shard has a trouble of its own, and is not retried.
+func (s Stopped) IsPaused() bool { return s.Topics != "" }
 
 // sinkBackoff is the state of a blocked shard. The copies of the shard in all window sizes share one.
 type sinkBackoff struct {
@@ -84,10 +88,10 @@ type sinkBackoff struct {
 	ofPartials   bool   // the last refusal was of partial results, not of final ones
 }
 
-// Stopped lists the blocked shards, sorted by name.
+// Stopped lists the blocked shards, and then the paused ones that have been released.
 func (w *Worker) Stopped() []Stopped {
 	size := w.firstSize() // All sizes are blocked together, so one of them is enough.
-	if size.pending.blockedShards == 0 {
+	if size.pending.blockedShards == 0 && len(size.released) == 0 {
 		return nil
 	}
 	var all []Stopped
@@ -95,6 +99,9 @@ func (w *Worker) Stopped() []Stopped {
 		if s.blocked != nil {
 			all = append(all, s.blocked.stopped())
 		}
+	}
+	for _, paused := range w.releasedShards() {
+		all = append(all, paused.stopped)
 	}
 	return all
 }

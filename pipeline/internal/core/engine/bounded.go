@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -22,7 +21,7 @@ import (
 //   - Without a grace in the spec, a window stays open until the records that a scan has found for it are read (scan.go).
 //   - At the end, all that waits is committed at once (cadence.go). Open windows are saved in a snapshot if retention
 //     may delete their records (snapshotdue.go).
-//   - A sink that still refuses results at the end stops the pipeline.
+//   - A sink that still refuses results at the end stops the pipeline, and so does a paused shard (paused.go).
 //
 // A shard is the set of partitions whose records are aggregated together, and each window size (Size) has its own copy
 // of it. A shard is blocked while its sink refuses results (blocked.go). A snapshot is a saved copy of a partition's
@@ -98,7 +97,7 @@ func (size *Size) allRead() bool { return size.joined() && size.pending.allRead 
 // shard before it wrote the partial results. The group's commits do not show that, so both the old and the new owner
 // would leave, and nobody would write these results.
 func (w *Worker) Finished() bool {
-	if w.firstSize().shardMoving {
+	if w.firstSize().shardMoving || len(w.firstSize().released) > 0 {
 		return false
 	}
 	if !w.Read() || slices.ContainsFunc(w.sizes, (*Size).awaitsSnapshot) {
@@ -108,8 +107,11 @@ func (w *Worker) Finished() bool {
 }
 
 // finished reports whether all that the shard has read is committed, together with its results, including the partial
-// results of open windows. A blocked shard is never finished.
-func (s *shard) finished() bool {
+// results of open windows. A blocked or paused shard is never finished.
+func (s *shard) finished() bool { return s.allCommitted() && !s.isHeld() && !s.owesPartials() }
+
+// allCommitted reports whether all that the shard has read is committed, with the results of its closed windows.
+func (s *shard) allCommitted() bool {
 	if results, _ := s.kind.waiting(); results > 0 { // These are the results of closed windows.
 		return false
 	}
@@ -122,7 +124,7 @@ func (s *shard) finished() bool {
 			return false
 		}
 	}
-	return s.blocked == nil && !s.owesPartials()
+	return true
 }
 
 // onlyBlockedLeft reports whether a bounded run has nothing left to do but the work of blocked shards.
@@ -131,15 +133,21 @@ func (w *Worker) onlyBlockedLeft(size *Size) bool {
 }
 
 // stopIfOnlyBlockedLeft ends a bounded run with an error when everything else is done, and each blocked shard has been
-// refused once more since then.
+// refused once more since then. Paused shards count as blocked ones that get no last try.
 //
 // It runs after a poll and before the commits, so that it knows the latest assignment. While a commit waits, other
 // members may give up shards that this worker then has to process.
 func (w *Worker) stopIfOnlyBlockedLeft(size *Size) error {
-	if size.pending.blockedShards == 0 || !w.onlyBlockedLeft(size) {
+	if size.pending.blockedShards+len(size.released) == 0 || !w.onlyBlockedLeft(size) {
 		return nil
 	}
-	var problems []string
+	var problems []any
+	for _, paused := range w.releasedShards() {
+		if !paused.bounded || slices.ContainsFunc(w.sizes, (*Size).awaitsSnapshot) {
+			return nil
+		}
+		problems = append(problems, paused.stopped.Shard, paused.cause)
+	}
 	for _, s := range size.shards {
 		if s.blocked == nil {
 			continue
@@ -149,8 +157,9 @@ func (w *Worker) stopIfOnlyBlockedLeft(size *Size) error {
 			return nil
 		}
 		// refusedShard is the copy of the shard, in this or another size, whose results were refused.
-		problems = append(problems, fmt.Sprintf("results for %s: %s", s.blocked.refusedShard.name, s.blocked.reason))
+		problems = append(problems, s.blocked.refusedShard.name, s.blocked.reason)
 	}
-	return stream.Stopf("%s. Everything else is committed and no record is lost, so fix this and run the pipeline again",
-		strings.Join(problems, "; "))
+	// The causes stay arguments of their own, so that the settings which they recommend are kept.
+	list := strings.TrimPrefix(strings.Repeat("; results for %s: %v", len(problems)/2), "; ")
+	return stream.Stopf(list+". Everything else is committed and no record is lost, so fix this and run the pipeline again", problems...)
 }

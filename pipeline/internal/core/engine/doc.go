@@ -48,6 +48,8 @@
 //     (partial.go).
 //  6. Check the limits on memory (samples.go, keeper.go).
 //
+// A shard that cannot go on is paused, while the others continue (paused.go).
+//
 // # From closed to committed
 //
 // A shard's windows become final in three stages, each with an event time. The shard itself keeps closed-through and

@@ -280,7 +280,7 @@ var partitionInvariants = []struct {
 		return !s.allResumed || p.flow.resumed
 	}},
 	{"anyPaused is set if align may have to resume a partition", func(size *Size, s *shard, p *partition) bool {
-		callsAlign := !size.isRollup && s.blocked == nil
+		callsAlign := !size.isRollup && !s.isHeld()
 		return !callsAlign || !p.flow.paused || s.anyPaused
 	}},
 }

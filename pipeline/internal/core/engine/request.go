@@ -51,7 +51,7 @@ func (size *Size) request(endsAskedAt int64) Request {
 	// AskEvery is the time between two questions for end offsets, which is a second at most.
 	askForEnds := hasPolled && (endsAskedAt == stream.None || size.now-endsAskedAt >= size.plan.AskEvery())
 	for _, s := range size.shards {
-		if s.blocked != nil {
+		if s.isHeld() {
 			s.pauseAll(&r)
 			continue
 		}

@@ -96,6 +96,8 @@ type shard struct {
 	// blocked is set while the sink refuses the results of this shard or of one in otherSizes, and is nil otherwise.
 	// All of them point to the same value.
 	blocked *sinkBackoff
+	// paused is set once the shard cannot go on (paused.go). All its copies point to the same value.
+	paused *pausedShard
 }
 
 // newShard returns a shard without partitions. The caller has to add the first one with restore.

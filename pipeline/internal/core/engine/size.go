@@ -80,6 +80,8 @@ type common struct {
 	closeOpen bool
 	// scans says that records are scanned before they are read (scan.go).
 	scans bool
+	// pausesShards is set by PauseShards.
+	pausesShards bool
 	// memoryWait is the longest wait that the worker's memory allows, in ns, or noLimit (waiting.go).
 	memoryWait int64
 	// shortenings says, for each limit, how it has cut the wait short since TakeShortenings was last called.
@@ -208,7 +210,9 @@ func (size *Size) closeWindows() error {
 			s.hadAllPartitions = true
 			s.checkTopics(size.now) // If a topic has left the shard, its final windows can no longer be revised.
 			size.noteMissingResults(s)
-			s.closeWithinLimits(size.now)
+			if s.paused == nil {
+				s.closeWithinLimits(size.now)
+			}
 		}
 		s.changed = false
 		s.pending = s.pendingWork()

@@ -5,11 +5,12 @@ import "slices"
 // This file decides when the open windows of a partition are saved in a snapshot.
 //
 // After a restart, a replay reads the records of the open windows again, except those that a snapshot holds. A snapshot
-// is due for one of three reasons:
+// is due for one of four reasons:
 //
 //   - The replay of a shard, the set of partitions whose records are aggregated together, would be long.
 //   - Retention may remove the records from the source topic while their windows are still open.
 //   - The last snapshot is still of use, but has to be written again.
+//   - The shard is being paused (paused.go).
 //
 // Of a partition's last snapshot, Offset is that of the first record which it does not hold, Size is in bytes, and
 // Written is the clock time at which it was saved. All are 0 if there is none. kind.replayFrom returns the offset of
@@ -37,6 +38,7 @@ func (size *Size) dueSnapshot() (ofShard *shard, oldest *partition) {
 		longest := s.longestReplay()
 		for _, p := range s.partitions {
 			due := p == longest || s.retentionNeedsSnapshot(p, size.now, partitionCount) || size.mustRenewSnapshot(s, p)
+			due = due || s.needsLastSnapshot(p)
 			// A snapshot includes the state of deduplication, so it has to wait while that is being rebuilt.
 			if !due || p.rebuildsDedup() {
 				continue

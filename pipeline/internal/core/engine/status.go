@@ -1,7 +1,9 @@
 package engine
 
 import (
+	"cmp"
 	"math"
+	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
@@ -71,7 +73,7 @@ type ShardStatus struct {
 	Results int
 	// Letters counts the dead letters that wait for a commit.
 	Letters int
-	// Stopped is set while the shard is blocked because a sink refuses its results. Otherwise its Reason is empty.
+	// Stopped is set while the shard is paused, or blocked because a sink refuses its results. Otherwise its Reason is empty.
 	Stopped Stopped
 	// Partitions has the partitions that the worker has taken up, sorted by topic and number.
 	Partitions []PartitionStatus
@@ -144,6 +146,10 @@ func (w *Worker) Status() Status {
 		status.Joined = status.Joined && allTakenUp
 		status.Shards = append(status.Shards, s.statusOfSizes(w.now))
 	}
+	for _, paused := range w.releasedShards() {
+		status.Shards = append(status.Shards, paused.status)
+	}
+	slices.SortFunc(status.Shards, func(a, b ShardStatus) int { return cmp.Compare(a.Shard, b.Shard) })
 	for _, size := range w.sizes {
 		status.Samples = max(status.Samples, size.store.Samples-size.store.Waiting) // max_samples limits each size by itself.
 	}
@@ -206,6 +212,9 @@ func (s *shard) status(now int64) ShardStatus {
 	status.Results, _ = s.kind.waiting()
 	if s.blocked != nil {
 		status.Stopped = s.blocked.stopped()
+	}
+	if s.paused != nil {
+		status.Stopped = s.paused.stopped
 	}
 	for _, p := range s.partitions {
 		status.Replaying = status.Replaying || p.replaying()

@@ -131,7 +131,7 @@ func TestStopped(t *testing.T) {
 		}
 	}
 	all := w.Stopped()
-	if want := (Stopped{"mount-az-aggregated", "mount-az-aggregated", "mount-az-aggregated refuses", c.tries[0], c.tries[len(c.tries)-1] + 60e9}); len(all) != 1 ||
+	if want := (Stopped{"mount-az-aggregated", "mount-az-aggregated", "mount-az-aggregated refuses", c.tries[0], c.tries[len(c.tries)-1] + 60e9, ""}); len(all) != 1 ||
 		all[0].Since/1e9 != want.Since/1e9 || all[0].Next/1e9 != want.Next/1e9 || all[0].Shard != want.Shard || all[0].Sink != want.Sink || all[0].Reason != want.Reason {
 		t.Errorf("stopped: %+v, want about %+v", all, want)
 	}

@@ -75,7 +75,12 @@ func (w *Worker) Step() error {
 	if err != nil {
 		return err
 	}
+	w.releasePaused()
 	w.applyEvents(&fetch)
+	fetch.Batches, err = w.withoutPaused(fetch.Batches)
+	if err != nil {
+		return err
+	}
 	if err := w.findDuplicates(&fetch); err != nil {
 		return err
 	}
@@ -86,7 +91,7 @@ func (w *Worker) Step() error {
 	phases := [...]func(*Size) error{
 		func(size *Size) error { return size.applyFetch(&fetch) },
 		(*Size).closeWindows,
-		// This ends a run under --until-end that has only shards left whose sinks refuse results.
+		// This ends a run under --until-end that has only blocked or paused shards left.
 		w.stopIfOnlyBlockedLeft,
 		w.commit,
 		w.commitPartials,     // writes the current values of open windows, under updates.every

@@ -47,6 +47,16 @@ func (p Opened) WarnsOf(id stream.Partition, bad *stream.BadRecord) bool {
 	return !bad.LeftOut && !p.Dismisses(id, bad.Offset)
 }
 
+// CheckReadable returns a Stop if b stands for a Kafka batch that cannot be read.
+func (p Opened) CheckReadable(b *stream.Batch) error {
+	for i := range b.Bad {
+		if bad := &b.Bad[i]; bad.Kind == stream.BadBatch {
+			return stream.Stopf("%s", bad.Reason)
+		}
+	}
+	return nil
+}
+
 // DismissedRows returns the first row of each record in a batch that the spec lists.
 func DismissedRows(p Opened, b *stream.Batch) (rows []int) {
 	listed := p.dismissed[b.Partition]

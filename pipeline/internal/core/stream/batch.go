@@ -102,6 +102,8 @@ type BadRecord struct {
 	Record  any   // the original
 	Objects int   // how many it holds; 0: none, or they were not counted
 	Deleted int   // under LeftOut: how many of them are deletions of a change stream
+	// Preceding is how many offsets before Offset belong to it too. It is 0 unless the kind is BadBatch.
+	Preceding int64
 
 	// These say which windows lack the record, unless it is LeftOut.
 	Timestamp int64   // its Kafka timestamp in ns, or 0 if it has no usable one
@@ -109,6 +111,9 @@ type BadRecord struct {
 
 	unit string // for OtherUnit
 }
+
+// FirstOffset returns the offset by which messages and source.dismiss name the record.
+func (b *BadRecord) FirstOffset() int64 { return b.Offset - b.Preceding }
 
 // Rows is how many rows the record counts as.
 func (b *BadRecord) Rows() int { return max(b.Objects, 1) }

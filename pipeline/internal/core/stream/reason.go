@@ -11,6 +11,7 @@ const (
 	BadOther    BadKind = iota
 	BadMismatch         // its bytes do not match the schema of its id
 	BadUnit             // its event time is a number, but not of its unit
+	BadBatch            // it stands for a whole Kafka batch that cannot be read, and has the last offset of that batch
 )
 
 // ErrMismatch is the error of a record of the kind BadMismatch.

@@ -9,9 +9,9 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 )
 
-// This file reports the shards whose sinks refuse results.
+// This file reports the shards that are paused, or whose sinks refuse results.
 
-// Blocked remembers which shards are reported as blocked by their sinks.
+// Blocked remembers which shards are reported as paused, or as blocked by their sinks.
 type Blocked struct {
 	reported []engine.Stopped
 	// A new membership knows that a shard is blocked only after it has tried to write. Until then, the shards that the
@@ -50,6 +50,12 @@ func (b *Blocked) Check(blocked []engine.Stopped) (found []finding.Finding, chan
 	}
 	b.reported = blocked
 	for _, s := range blocked {
+		if s.IsPaused() {
+			found = append(found, finding.Problem(finding.TopicsUnusable, "Shard %s, which reads %s, is paused: %s", s.Shard, s.Topics, words.Stop(s.Reason)).
+				On(s.Topics).With("shard", s.Shard, "reason", s.Reason).
+				Do("Other shards continue. Fix this cause, and reload the changed spec or restart the worker before retention removes the unread records."))
+			continue
+		}
 		// The subject is the source topic's sink, so the shards of one sink are a single case.
 		found = append(found, finding.Problem(finding.SinkBlocked, "Results are being held back: %s", words.Stop(s.Reason)).
 			On(s.Sink).With("shard", s.Shard, "reason", s.Reason).

@@ -84,6 +84,8 @@
 //     is the place where we space out the fetches of a live pipeline (pace.go).
 //   - kgo has up to five connections to each broker, for different kinds of requests. It closes one that is unused for
 //     ConnIdleTimeout, but looks only once in that time, and never closes one that is waiting for an answer (relax.go).
+//   - kgo stops at a batch that it cannot decode, and names the offset of a damaged one only in the text of its error. The
+//     consumer finds the end of that batch by itself, and steps over it (cluster/unreadable.go).
 //   - A broker cuts off the last batch of a fetch if it does not fit, and sends it again with the next fetch. Fetches
 //     of 2 MiB would waste a quarter of what is sent, while fetches larger than cluster.FetchBytes gain little.
 package member

@@ -3,13 +3,9 @@ package member
 import (
 	"context"
 	"fmt"
-	"time"
 
-	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -48,11 +44,6 @@ func (m *Membership) fetchError(fetchErr kgo.FetchError) error {
 			fetchErr.Topic, fetchErr.Partition, fetchErr.Err)
 	}
 
-	offsetAfterBatch, isTooLarge := cluster.AfterLargeBatch(fetchErr.Err)
-	if isTooLarge { // The partition has a batch that is larger than we decompress.
-		return stream.Stopf("%v. %s", fetchErr.Err, m.howToSkip(fetchErr.Topic, offsetAfterBatch))
-	}
-
 	attempted := "use consumer group " + m.Group
 	if fetchErr.Topic != "" {
 		attempted = fmt.Sprintf("fetch topic %s, partition %d", fetchErr.Topic, fetchErr.Partition)
@@ -62,23 +53,6 @@ func (m *Membership) fetchError(fetchErr kgo.FetchError) error {
 	}
 	// cluster.Denied adds what was attempted to any error, and makes it a Stop only if brokers refuse the request.
 	return cluster.Denied(fetchErr.Err, attempted)
-}
-
-// howToSkip tells the operator how to get past a batch of a topic that cannot be read. Under unique, the offset right
-// after the batch is not enough, because deduplication starts before the group's offset and would meet the batch again.
-// How much earlier it starts depends on the records there, so the advice names no exact offset.
-func (m *Membership) howToSkip(topic string, offsetAfterBatch int64) string {
-	dedup := planner.Open(m.Plan).UniqueOf(topic)
-	switch {
-	case m.Backfill != nil:
-		return "A backfill cannot skip the batch, so choose a range that begins later, or wait until it has expired"
-	case dedup.Label != 0:
-		return fmt.Sprintf("To skip the batch, set the offset of the group well past %d, and start once with --accept-offsets. "+
-			"The skipped records are not counted, but unique may still read the last %s of them or more, and with sessions "+
-			"also twice window.max. If this error returns, move the offset further",
-			offsetAfterBatch, words.Duration(time.Duration(dedup.Within)))
-	}
-	return fmt.Sprintf("To skip the batch, set the offset of the group to %d, and start once with --accept-offsets", offsetAfterBatch)
 }
 
 // firstFetchError returns the first error in a poll that ends the membership, or nil if there is none.

@@ -110,6 +110,7 @@ func (r *reader) connect(offsets map[string]map[int32]kgo.Offset) error {
 	if err != nil {
 		return err
 	}
+	r.client.StepOver() // The worker decides what becomes of a batch that cannot be read.
 	r.ownsBytes = r.client.UseBuffers(&r.recordPool.buffers)
 	r.fetchSize = fetchSizeOf(r.client.Client)
 	return nil

@@ -42,11 +42,16 @@ func zeroBatch(size int) []byte {
 
 // gzipBatch returns a batch that claims to have one record, compressed with gzip.
 func gzipBatch(packed []byte) []byte {
-	const gzipped, lengthEnd, crcEnd = 1, 8 + 4, 8 + 4 + 4 + 1 + 4
-	batch := kmsg.RecordBatch{
-		PartitionLeaderEpoch: -1, Magic: 2, Attributes: gzipped, FirstTimestamp: world.EpochMS, MaxTimestamp: world.EpochMS,
-		ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1, NumRecords: 1, Records: packed,
-	}
+	const gzipped = 1
+	return sealed(kmsg.RecordBatch{Attributes: gzipped, FirstTimestamp: world.EpochMS, MaxTimestamp: world.EpochMS, NumRecords: 1, Records: packed})
+}
+
+// sealed completes the header of a batch, and encodes it.
+func sealed(batch kmsg.RecordBatch) []byte {
+	const lengthEnd, crcEnd = 8 + 4, 8 + 4 + 4 + 1 + 4
+	batch.Magic = 2
+	batch.PartitionLeaderEpoch, batch.ProducerID, batch.ProducerEpoch, batch.FirstSequence = -1, -1, -1, -1
+	batch.LastOffsetDelta = batch.NumRecords - 1
 	batch.Length = int32(len(batch.AppendTo(nil)) - lengthEnd)
 	batch.CRC = int32(crc32.Checksum(batch.AppendTo(nil)[crcEnd:], crc32.MakeTable(crc32.Castagnoli)))
 	return batch.AppendTo(nil)
@@ -193,35 +198,13 @@ func consumerOf(t *testing.T, w *world.World, id stream.Partition) *cluster.Cons
 	return consumer
 }
 
-// A live worker keeps trying to read a batch that cannot be decompressed, but nobody watches a batch run.
+// A live worker only pauses the shard of a batch that cannot be decompressed, but nobody watches a batch run.
 func TestBatchRunFailsAtACorruptBatch(t *testing.T) {
 	w := world.New(t, 13, world.TwoTopics())
 	w.FeedAll(20, world.Sources...)
 	appendBatch(w, world.Sources[0], gzipBatch([]byte("this is not gzip")))
-	if _, err := program.UntilEnd(w, nil); err == nil || !strings.Contains(err.Error(), "partition 0: unable to decompress batch") {
+	if _, err := program.UntilEnd(w, nil); err == nil || !strings.Contains(err.Error(), "partition 0, offset 20: a batch of records is damaged (unable to decompress batch") {
 		t.Errorf("got %v", err)
-	}
-}
-
-// A live worker only rejoins its group, because a whole start would ask the registries about every topic again.
-func TestLiveWorkerRejoinsAtACorruptBatch(t *testing.T) {
-	w := world.New(t, 16, world.FedTopics())
-	w.FeedAll(20, world.Sources...)
-	plan := w.Plan(nil)
-	p := program.Launch(w, nil, plan)
-	defer p.Stop()
-	w.CaughtUp(world.Sources...)
-	appendBatch(w, world.Sources[0], gzipBatch([]byte("this is not gzip")))
-	w.Await("the batch to be reported", func() bool { return strings.Contains(p.Log.String(), "unable to decompress batch") })
-	if log := p.Log.String(); !strings.Contains(log, "code=group-rejoined") || p.HasEnded() {
-		t.Errorf("the worker has not rejoined its group: %s", log)
-	}
-	if !testsize.Long() {
-		return // The status reports the error only after rejoinPatience, which passes in real time here.
-	}
-	w.Await("the status to name the batch", func() bool { return strings.Contains(p.ProblemsOf(plan.Spec.Name), "unable to decompress batch") })
-	if got := p.ProblemsOf(plan.Spec.Name); strings.Contains(got, "pipeline-stopped") {
-		t.Errorf("the problems are %s", got)
 	}
 }
 

@@ -73,6 +73,7 @@ func (r *run) join(ctx context.Context) (done bool, err error) {
 	defer m.Close()
 	defer r.reviser.endRevisionRun()
 	w := engine.NewWorker(r.plan, r.between(m), r.cfg.CloseOpen)
+	engine.PauseShards(w)
 	if r.cfg.UntilEnd {
 		engine.FollowedSinks(w, r.cfg.sinksWithFollowers(r.plan))
 		engine.ScanFirst(w)

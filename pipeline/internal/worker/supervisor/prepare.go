@@ -27,15 +27,16 @@ import (
 // preparer decides which source topics a pipeline reads, and makes them ready to be read. The worker's goroutine calls
 // prepare between memberships, and one goroutine of a membership calls discover.
 type preparer struct {
-	cfg        Config
-	plan       *planner.Plan
-	work       *member.Pipeline
-	watch      *monitor.Watch
-	registries registries
-	creator    *creator
-	sinkIDs    *sinkIDs               // each new serde reports to it
-	streak     streak                 // shared with the run, which clears it when the pipeline makes progress
-	added      func(preflight.Topics) // is told of the topics that are read from now on
+	cfg          Config
+	plan         *planner.Plan
+	work         *member.Pipeline
+	watch        *monitor.Watch
+	registries   registries
+	creator      *creator
+	unreadTopics *unreadTopics
+	sinkIDs      *sinkIDs               // each new serde reports to it
+	streak       streak                 // shared with the run, which clears it when the pipeline makes progress
+	added        func(preflight.Topics) // is told of the topics that are read from now on
 
 	// The following fields last for all attempts.
 	memory         *preflight.Memory
@@ -235,7 +236,7 @@ func (p *preparer) discover(ctx context.Context) (added []string, err error) {
 func (p *preparer) exclude(topics preflight.Topics) {
 	err := topics.Err()
 	p.watch.LeavesOut(len(topics), err)
-	p.work.Problems.Set(finding.TopicsUnusable, unusable(topics)...)
+	p.unreadTopics.replace(&p.unreadTopics.excluded, unusable(topics))
 }
 
 // unusable returns a finding for each excluded topic. Those that are excluded only because they share a sink with

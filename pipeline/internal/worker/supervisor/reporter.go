@@ -21,6 +21,7 @@ type reporter struct {
 	work     *member.Pipeline
 	watch    *monitor.Watch
 	board    *problems.Board
+	unread   *unreadTopics
 	joinedAt time.Time // when the current membership began
 
 	blocked    detect.Blocked
@@ -37,6 +38,7 @@ type reporter struct {
 
 func newReporter(work *member.Pipeline, watch *monitor.Watch) *reporter {
 	r := &reporter{work: work, watch: watch, board: watch.Problems, misses: detect.NewMisses(work.Plan)}
+	r.unread = &unreadTopics{board: r.board}
 	r.losses = detect.NewLosses(&detect.Adviser{
 		Plan: work.Plan, Commands: work.Commands, Follows: work.Follows, Outages: &watch.Outages,
 		Topics: func() []string { return work.Topics.Names() }, // Each attempt has a new value of Topics.
@@ -234,9 +236,16 @@ func (r *reporter) reportGrowth(w *engine.Worker) {
 }
 
 func (r *reporter) reportBlocked(stopped []engine.Stopped) {
-	if found, changed := r.blocked.Check(stopped); changed {
-		r.board.Set(finding.SinkBlocked, found...)
+	found, changed := r.blocked.Check(stopped)
+	if !changed {
+		return
 	}
+	byCode := map[finding.Code][]finding.Finding{}
+	for _, f := range found {
+		byCode[f.Code] = append(byCode[f.Code], f)
+	}
+	r.board.Set(finding.SinkBlocked, byCode[finding.SinkBlocked]...)
+	r.unread.replace(&r.unread.paused, byCode[finding.TopicsUnusable])
 }
 
 func (r *reporter) reportSymptoms(w *engine.Worker) {

@@ -72,7 +72,8 @@ func newRun(cfg Config, plan *planner.Plan) (*run, error) {
 	}
 	r.membership = r.join
 	r.preparer = &preparer{
-		cfg: cfg, plan: plan, work: work, watch: watch, registries: registries, creator: creator, sinkIDs: ids,
+		unreadTopics: r.reporter.unread,
+		cfg:          cfg, plan: plan, work: work, watch: watch, registries: registries, creator: creator, sinkIDs: ids,
 		streak: r.streak, added: r.added, memory: preflight.NewMemory(),
 	}
 	work.Owner = owner{preparer: r.preparer, creator: creator, deletions: r.deletions}

@@ -32,7 +32,7 @@ func TestTailWithABatchThatIsTooLarge(t *testing.T) {
 		cfg.UntilEnd = true
 		ctx, cancel := context.WithTimeout(t.Context(), 9*time.Second) // A start waits 10 seconds for records that may still come.
 		defer cancel()
-		if _, err := kafka.Run(ctx, cfg, []*planner.Plan{plan}); err == nil || !strings.Contains(err.Error(), "set the offset of the group to 2") {
+		if _, err := kafka.Run(ctx, cfg, []*planner.Plan{plan}); err == nil || !strings.Contains(err.Error(), "topic b, partition 0, offset 1") {
 			t.Errorf("got %v", err)
 		}
 	})

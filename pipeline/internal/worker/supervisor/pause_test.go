@@ -1,0 +1,180 @@
+package supervisor_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
+	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// troubled is a world in virtual time with the topics t-good and t-bad, whose brokers can damage batches.
+type troubled struct {
+	*world.World
+	start time.Time // a whole hour, at which the test begins
+	// damages makes the brokers change a byte of each batch from putFragile, as a bad disk would.
+	damages atomic.Bool
+}
+
+var badPartition = stream.Partition{Topic: "t-bad"}
+
+func newTroubled(t *testing.T) *troubled {
+	w := &troubled{start: time.Now()}
+	w.damages.Store(true)
+	listen := kfake.ListenFn(func(network, address string) (net.Listener, error) {
+		listener, err := world.NetworkOf(t).Listen(network, address)
+		return damagingListener{listener, &w.damages}, err
+	})
+	w.World = world.NewGuarded(t, 1, map[string]int32{"t-good": 1, "t-bad": 1}, nil, listen)
+	return w
+}
+
+type damagingListener struct {
+	net.Listener
+	damages *atomic.Bool
+}
+
+func (l damagingListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	return damagingConn{conn, l.damages}, err
+}
+
+type damagingConn struct {
+	net.Conn
+	damages *atomic.Bool
+}
+
+func (c damagingConn) Write(response []byte) (int, error) {
+	if c.damages.Load() {
+		response = bytes.ReplaceAll(response, []byte("FRAGILE"), []byte("FRAGILF"))
+	}
+	return c.Conn.Write(response)
+}
+
+// troubledSpec returns the pipeline p, which has a sink for each of the two topics.
+func troubledSpec(source, settings string) string {
+	return fmt.Sprintf("pipelines: {p: {source: {topics: 't-*', format: json, %s}, sink: 'out-{topic}', idle: 10s, %s}}", source, settings)
+}
+
+const countPerMinute = "window: {size: 1m, grace: 1s}, aggregates: {n: count()}"
+
+// meterReading is the record that a topic gets at some second after the start.
+func meterReading(second int) string {
+	return fmt.Sprintf(`{"id": "r%d", "v": 1, "total": %d}`, second, second)
+}
+
+// play waits for every tenth second in [from, to) after the start, and then writes a record to some topics.
+func (w *troubled) play(from, to int, topics ...string) {
+	for second := from; second < to; second += 10 {
+		at := w.start.Add(time.Duration(second) * time.Second)
+		time.Sleep(time.Until(at))
+		for _, topic := range topics {
+			w.PutTexts(topic, 0, at, meterReading(second))
+		}
+	}
+}
+
+// putFragile writes the records of every tenth second in [from, to) to t-bad, in one batch.
+func (w *troubled) putFragile(from, to int) {
+	batch := kmsg.RecordBatch{FirstTimestamp: w.start.UnixMilli() + int64(from)*1000}
+	for second := from; second < to; second += 10 {
+		r := kmsg.Record{OffsetDelta: batch.NumRecords, TimestampDelta64: int64(second-from) * 1000, Value: []byte(meterReading(second))}
+		r.Headers = []kmsg.Header{{Key: "FRAGILE"}}
+		r.Length = int32(len(r.AppendTo(nil)) - 1) // without the length field, which takes one byte while it is 0
+		batch.Records = r.AppendTo(batch.Records)
+		batch.MaxTimestamp = batch.FirstTimestamp + r.TimestampDelta64
+		batch.NumRecords++
+	}
+	appendBatch(w.World, badPartition, sealed(batch))
+}
+
+// wantResults compares the value n and the warnings of the results for a topic, in the order in which they were written.
+func (w *troubled) wantResults(topic, want string) {
+	w.T.Helper()
+	var got []string
+	for _, r := range w.InOrder("out-" + topic) {
+		var result struct{ N float64 }
+		if err := json.Unmarshal(r.Value, &result); err != nil {
+			w.T.Fatal(err)
+		}
+		got = append(got, fmt.Sprint(result.N)+strings.Join(slices.Concat([]string{""}, records.WarningsOf(r)), ":"))
+	}
+	if strings.Join(got, " ") != want {
+		w.T.Errorf("the results for %s are %q, want %q", topic, got, want)
+	}
+}
+
+// wantPaused checks that the only problem of a worker says that t-bad is paused, and that it has stayed in its group.
+func (w *troubled) wantPaused(p *program.Process, phrases ...string) {
+	w.T.Helper()
+	problems := p.ProblemsOf("p")
+	w.WantLog(problems, append(phrases, "topics-unusable: Shard out-t-bad, which reads t-bad, is paused")...)
+	if strings.Count(problems, "\n") != 1 || p.HasEnded() {
+		w.T.Errorf("the worker has ended: %t, and its problems are\n%s", p.HasEnded(), problems)
+	}
+	w.WantNoLog(p.Log.String(), "group-rejoined")
+	w.WantNoLog(p.Log.String(), "SetOffsets")
+	shards := p.State("p").Worker.Shards
+	if len(shards) != 2 || !shards[0].Stopped.IsPaused() || shards[1].Stopped.Reason != "" {
+		w.T.Errorf("the shards are %+v", shards)
+	}
+}
+
+// unreadableBatches has a way to write each kind of unreadable batch to t-bad, under a part of its error's text.
+var unreadableBatches = map[string]func(w *troubled){
+	"does not match calculated crc": func(w *troubled) { w.putFragile(100, 130) },
+	"unable to decompress batch":    func(w *troubled) { appendBatch(w.World, badPartition, gzipBatch([]byte("this is not gzip"))) },
+	"larger than 32 MiB":            func(w *troubled) { appendBatch(w.World, badPartition, zeroBatch(cluster.MaxBatch+1)) },
+}
+
+func TestUnreadableBatchPausesOnlyItsShard(t *testing.T) {
+	for cause, put := range unreadableBatches {
+		t.Run(cause, world.Virtually(func(t *testing.T) {
+			w := newTroubled(t)
+			p := program.LaunchSpec(w.World, troubledSpec("", countPerMinute+", rollups: [2m]"))
+			defer p.Stop()
+			w.play(0, 100, "t-good", "t-bad")
+			w.play(100, 130, "t-good")
+			put(w)
+			w.play(130, 260, "t-good", "t-bad")
+
+			time.Sleep(2 * time.Second) // The record that closes the fourth window has come just now.
+			w.wantResults("t-good", "6 6 6 6")
+			w.wantResults("t-bad", "6") // The second window needs the batch.
+			w.wantPaused(p, "topic t-bad, partition 0, offset 10", cause)
+		}))
+	}
+}
+
+func TestBatchRunFailsAfterTheHealthyTopicIsDone(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := newTroubled(t)
+		w.play(0, 100, "t-good", "t-bad")
+		w.play(100, 130, "t-good")
+		w.putFragile(100, 130)
+		w.play(130, 240, "t-good", "t-bad")
+		time.Sleep(time.Minute)
+
+		_, err := program.RunWith(w.World, troubledSpec("", "window: 1m, aggregates: {n: count()}"), func(*kafka.Config) {})
+		w.WantLog(fmt.Sprint(err), "topic t-bad, partition 0, offset 10", "Everything else is committed")
+		w.wantResults("t-good", "6 6 6 6")
+
+		// A broker that sends an intact copy is all that the next run needs.
+		w.damages.Store(false)
+		program.MustRun(w.World, troubledSpec("", "window: 1m, aggregates: {n: count()}"))
+		w.wantResults("t-bad", "6 6 6 6")
+	})
+}
