@@ -162,6 +162,7 @@ func TestUniqueNamesItsLimits(t *testing.T) {
 	small := s.uniqueSpec("a", "1d", "window: 1d, max_samples: 100")
 	s.checkPlan("p", "unique-too-large would-stop!", "-f", small)
 	m.says(s.run("run", "-f", small, "--until-end").stderr, "max_samples (100 values of 8 bytes). Raise max_samples or shorten unique.within")
+	s.produce(numbered(1, 60)) // The paused shard has committed the first straggler.
 	m.says(s.must("run", "-f", s.uniqueSpec("a", "10m", "window: 1d"), "--until-end").stderr, "code=duplicates-unchecked", "rows=1 ", "raise unique.within to 3h")
 }
 

@@ -24,7 +24,7 @@ import (
 //	commit, if it would free  1/4            1/24     enoughPending, freesEnoughSamples
 //	resume, at or below       1/2            1/8      Store.Roomy
 //	pause, from               2              1/2      Store.Crowded
-//	stop the pipeline, above  -              1        checkSamples
+//	pause a shard, above      -              1        checkSamples
 //
 // A partition is idle if it is read to its end and has been silent for the spec's idle, so that windows close without
 // it. wait.idle is 0 if that is turned off. Each parameter now is the clock time of the last poll, in ns.

@@ -134,7 +134,7 @@ func (k *keeper) shrink() {
 	k.expire(0)
 }
 
-// checkKeepers renews each stored carry that has aged. It stops the pipeline if the series of all shards together take
+// checkKeepers renews each stored carry that has aged. It pauses the largest shard if the series of all together take
 // more than max_samples, because forgetting some of them would lose their increases. Series that have long been silent
 // do not count, since they have a limit of their own.
 func (size *Size) checkKeepers() error {
@@ -154,15 +154,20 @@ func (size *Size) checkKeepers() error {
 	if values <= size.plan.MaxSamples {
 		return nil
 	}
-	return stream.Stopf("remembering the last samples of %d series takes %d values, which exceeds the memory limit "+
+	err := stream.Stopf("remembering the last samples of %d series takes %d values, which exceeds the memory limit "+
 		"max_samples (%d values of 8 bytes). Raise max_samples, or shorten max_gap so that silent series are "+
 		"forgotten sooner",
 		series, values, size.plan.MaxSamples)
+	return size.pauseLargest(err, func(s *shard) int64 { return s.keeper.table.Size() })
 }
 
-// carrySize returns how many values of 8 bytes the carry of all shards takes, and how many series it has.
+// carrySize returns how many values of 8 bytes the carry of all shards takes, and how many series it has. It leaves out
+// the paused shards, whose memory is about to be freed.
 func (size *Size) carrySize() (values int64, series int) {
 	for _, s := range size.shards {
+		if s.paused != nil {
+			continue
+		}
 		values += s.keeper.table.Size()
 		series += len(s.keeper.table.Series())
 	}

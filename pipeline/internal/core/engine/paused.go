@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -48,6 +49,13 @@ func (s *shard) pause(cause error, now int64) error {
 		other.paused = s.paused
 	}
 	return nil
+}
+
+// pauseLargest pauses the shard of a size that has the most values by some measure, and is not paused yet.
+func (size *Size) pauseLargest(cause error, valuesOf func(*shard) int64) error {
+	running := slices.DeleteFunc(slices.Clone(size.shards), func(s *shard) bool { return s.paused != nil })
+	largest := slices.MaxFunc(running, func(a, b *shard) int { return cmp.Compare(valuesOf(a), valuesOf(b)) })
+	return largest.pause(cause, size.now)
 }
 
 // isHeld reports whether the shard is not read, because it is blocked or paused.

@@ -15,9 +15,9 @@ import (
 // A shard is the set of partitions whose records are aggregated together, and a pane is a stretch of event time that no
 // window boundary divides. The watermark of a partition says how far its event time has come.
 
-// checkSamples stops the pipeline if the open windows keep more than max_samples values although all closed windows are
-// committed, because reading on would only add more. It does nothing while a commit, the end of a replay or another
-// worker can still free values.
+// checkSamples pauses the shard with the most values if the open windows keep more than max_samples although all closed
+// windows are committed, because reading on would only add more. It does nothing while a commit, the end of a replay or
+// another worker can still free values.
 //
 // Only the values in panes that begin at or before the watermark of a shard's slowest partition count. How many values
 // have been read ahead of that depends on how records were fetched, and align limits them by pausing partitions.
@@ -30,15 +30,17 @@ func (size *Size) checkSamples() error {
 	}
 	var values int64
 	var openWindows int
+	byShard := map[*shard]int64{}
 	for _, s := range size.shards {
 		switch {
-		case s.blocked != nil:
-			continue // Its sink refuses results, so it is not read, and its windows do not grow.
+		case s.isHeld():
+			continue // It is not read, so its windows do not grow.
 		case !s.pending.ready:
 			return nil // It lacks a partition or is replaying, so it could not commit its closed windows yet.
 		}
 		watermark := s.slowestWatermark(size.now)
 		shardValues, shardWindows := s.kind.countSamples(watermark, s.endedThrough(watermark))
+		byShard[s] = shardValues
 		values += shardValues
 		openWindows += shardWindows
 	}
@@ -47,9 +49,9 @@ func (size *Size) checkSamples() error {
 	}
 	err := size.tooManySamples(values, openWindows)
 	if size.isRollup {
-		return stream.Stopf("rollup %s: %v", size.plan.Spec.Window.Length(), err)
+		err = stream.Stopf("rollup %s: %v", size.plan.Spec.Window.Length(), err)
 	}
-	return err
+	return size.pauseLargest(err, func(s *shard) int64 { return byShard[s] })
 }
 
 // endedThrough returns the event time up to which windows are final, or would be closed without the default grace.
@@ -83,7 +85,7 @@ func (size *Size) countWaitingSamples() {
 	}
 }
 
-// tooManySamples returns the error that stops the pipeline, with advice for the functions that keep the values. If the
+// tooManySamples returns the error of too many values, with advice for the functions that keep the values. If the
 // spec has both exact quantiles and functions of series, but no lists, it names the quantiles.
 func (size *Size) tooManySamples(values int64, openWindows int) error {
 	plan := size.plan

@@ -189,9 +189,13 @@ func (p *partition) saveDedup(to *state.Writer) (label uint32) {
 	return unique.LabelOf(p.dedup.shared.Label, version)
 }
 
-// deduplicators yields those of the worker. The sizes share them, so it looks only at the first size.
+// deduplicators yields those of the worker. The sizes share them, so it looks only at the first size. It leaves out
+// the paused shards, whose memory is about to be freed.
 func (w *Worker) deduplicators(yield func(*deduplicator) bool) {
 	for _, s := range w.firstSize().shards {
+		if s.paused != nil {
+			continue
+		}
 		for _, p := range s.partitions {
 			if p.dedup.shared != nil && !yield(p.dedup.shared) {
 				return
@@ -210,8 +214,8 @@ func (w *Worker) identityCount() (held, overdue int64) {
 	return held, overdue
 }
 
-// checkIdentities keeps the deduplicators within max_samples. It drops their overdue rows first, and stops the pipeline
-// if that is not enough. They cannot forget other rows early, because every later row might repeat one of those.
+// checkIdentities keeps the deduplicators within max_samples. It drops their overdue rows first, and pauses the largest
+// shard if that is not enough. They cannot forget other rows early, because every later row might repeat one of those.
 func (w *Worker) checkIdentities() error {
 	identities, overdue := w.identityCount()
 	values := identities * unique.Values // Each identity counts as this many values of 8 bytes.
@@ -226,8 +230,19 @@ func (w *Worker) checkIdentities() error {
 	if values <= maxSamples {
 		return nil
 	}
-	return stream.Stopf("deduplication is keeping %d ids, which take %d values and exceed the memory limit max_samples "+
+	err := stream.Stopf("deduplication is keeping %d ids, which take %d values and exceed the memory limit max_samples "+
 		"(%d values of 8 bytes). Raise max_samples or shorten unique.within. Ids expire by event time, so if most "+
 		"records come from a clock that stands still, filter them out with where",
 		identities, values, maxSamples)
+	return w.firstSize().pauseLargest(err, (*shard).heldIdentities)
+}
+
+// heldIdentities returns roughly how many identities of rows the deduplicators of the shard have to remember.
+func (s *shard) heldIdentities() (held int64) {
+	for _, p := range s.partitions {
+		if p.dedup.shared != nil {
+			held += p.dedup.shared.Held()
+		}
+	}
+	return held
 }

@@ -178,3 +178,61 @@ func TestBatchRunFailsAfterTheHealthyTopicIsDone(t *testing.T) {
 		w.wantResults("t-bad", "6 6 6 6")
 	})
 }
+
+// t-bad gets much more than t-good, in each of the three ways that count towards max_samples.
+func TestMaxSamplesPausesTheLargestShard(t *testing.T) {
+	const window = "window: {size: 1m, grace: 1s}, "
+	for name, c := range map[string]struct{ source, settings string }{
+		"values of open windows": {"", window + "aggregates: {n: count(), m: median(v)}, max_samples: %d"},
+		"series":                 {"", window + "series: device, aggregates: {n: count(), i: increase(total)}, max_samples: %d"},
+		"ids":                    {"unique: {by: id, within: 1h}", window + "aggregates: {n: count()}, max_samples: %d"},
+	} {
+		t.Run(name, world.Virtually(func(t *testing.T) {
+			w := newTroubled(t)
+			p := program.LaunchSpec(w.World, troubledSpec(c.source, fmt.Sprintf(c.settings, 200)))
+			w.play(0, 70, "t-good", "t-bad")
+			w.putMany(300)
+			w.play(70, 260, "t-good", "t-bad")
+			time.Sleep(2 * time.Second)
+			w.wantResults("t-good", "6 6 6 6")
+			w.wantPaused(p, "exceed", "max_samples (200 values")
+			if status := p.State("p").Worker; status.Samples > 6 || status.Identities > 26 {
+				t.Errorf("the worker still keeps %d values and %d ids", status.Samples, status.Identities)
+			}
+			_ = p.Stop()
+
+			p = program.LaunchSpec(w.World, troubledSpec(c.source, fmt.Sprintf(c.settings, 20_000)))
+			defer p.Stop()
+			w.play(260, 320, "t-good", "t-bad")
+			time.Sleep(2 * time.Second)
+			w.wantResults("t-bad", "6 306 6 6 6")
+		}))
+	}
+}
+
+// putMany writes a record for each of n devices to t-bad.
+func (w *troubled) putMany(n int) {
+	var texts []string
+	for i := range n {
+		texts = append(texts, fmt.Sprintf(`{"id": "many%d", "device": "d%d", "v": 1, "total": 0}`, i, i))
+	}
+	w.PutTexts("t-bad", 0, time.Now(), texts...)
+}
+
+// The records of the open window expire during the pause, so only the snapshot has them.
+func TestPausedShardSavesItsOpenWindows(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
+		const settings = "window: {size: 1d, grace: 1s}, aggregates: {n: count(), m: median(v)}, max_samples: "
+		w := newTroubled(t)
+		w.play(0, 70, "t-good", "t-bad")
+		w.putMany(300)
+		time.Sleep(time.Minute)
+		_, err := program.RunWith(w.World, troubledSpec("", settings+"200"), program.KeepOpen)
+		w.WantLog(fmt.Sprint(err), "results for out-t-bad", "max_samples (200 values", "Everything else is committed")
+
+		w.DeleteBefore("t-bad", 307)
+		program.MustRun(w.World, troubledSpec("", settings+"1000"))
+		w.wantResults("t-good", "7")
+		w.wantResults("t-bad", "307")
+	})
+}
