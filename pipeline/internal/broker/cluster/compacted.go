@@ -136,7 +136,7 @@ func (l Logs) First(ids []stream.Partition) (map[stream.Partition]checkpoint.Tim
 		}
 		return true
 	})
-	if err != nil && !isTooLarge(err) {
+	if err != nil {
 		return nil, err
 	}
 	for id, b := range bounds {

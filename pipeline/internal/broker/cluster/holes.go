@@ -138,7 +138,7 @@ func (l Logs) skipHoles(bounds map[stream.Partition]checkpoint.Bounds, stored ma
 		ranges[id] = checkpoint.Range{From: from, To: b.End.High}
 	}
 	err := l.client.walk(l.ctx, ranges, func(id stream.Partition, s step) bool { return searches[id].visit(s) })
-	if err != nil && !isTooLarge(err) { // whoever needs such a batch reports it
+	if err != nil {
 		return err
 	}
 	for id, h := range searches {

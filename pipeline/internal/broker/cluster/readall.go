@@ -13,6 +13,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
 )
 
 // This file reads long ranges of offsets without a consumer group, for backfills and audits.
@@ -23,9 +24,19 @@ const noTimeLimit = time.Duration(math.MaxInt64)
 // ReadAll calls use for each committed record in the ranges, and removes from ranges the partitions that it has
 // finished. It calls progress now and then, with numbers of offsets.
 //
-// It stops at the first error of use, and returns that error. It also fails if any topic cannot be read, or if
+// It stops at the first error of use, and returns that error. It also fails if any topic or batch cannot be read, or if
 // compaction has removed records of the ranges.
 func ReadAll(ctx context.Context, c *Client, ranges Ranges, progress func(done, total int64), use func(*kgo.Record) error) error {
+	return ReadSources(ctx, c, ranges, progress, func(r *kgo.Record) error {
+		if batch := records.StandsFor(r); batch != nil {
+			return batch
+		}
+		return use(r)
+	})
+}
+
+// ReadSources is ReadAll, but gives use a stand-in for each batch that cannot be read, since a spec may dismiss it.
+func ReadSources(ctx context.Context, c *Client, ranges Ranges, progress func(done, total int64), use func(*kgo.Record) error) error {
 	var done, total int64
 	for _, offsets := range ranges {
 		total += offsets.To - offsets.From

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -56,8 +58,8 @@ func (c *Client) Tails(ctx context.Context, topics []string, n int64) map[string
 	}
 	for topic, t := range tails {
 		t.Records = found[topic]
-		// To try a batch again that is too large would not help. The worker reports it.
-		if t.Err = failed[topic]; t.Err == nil || isTooLarge(t.Err) {
+		// A sample can do without a batch that cannot be read. The worker reports it.
+		if t.Err = failed[topic]; t.Err == nil || isUnreadable(t.Err) {
 			t.Err = err
 		}
 	}
@@ -111,19 +113,24 @@ func (c *Client) consume(from map[string]map[int32]kgo.Offset, options ...kgo.Op
 	return NewConsumer(slices.Concat([]kgo.Opt{kgo.ConsumePartitions(from)}, options, c.options)...)
 }
 
-// Consume returns a consumer that reads from where some ranges begin.
+// Consume returns a consumer that reads from where some ranges begin. It steps over unreadable batches.
 func (c *Client) Consume(all Ranges) (*Consumer, error) {
-	return c.consume(all.starts(), kgo.FetchMaxWait(rangeWait))
+	consumer, err := c.consume(all.starts(), kgo.FetchMaxWait(rangeWait))
+	if err == nil {
+		consumer.StepOver()
+	}
+	return consumer, err
 }
 
 // Read calls use for the committed records in ranges that are not empty. It stops after limit. It
 // deletes from unread the partitions that were read to their end. failed holds the topics that
-// cannot be read; these are deleted from unread too. use may delete a partition to end its reading.
+// cannot be read; these are deleted from unread too. A topic with an unreadable batch is in failed,
+// but its other records are read. use may delete a partition to end its reading.
 func (c *Client) Read(ctx context.Context, limit time.Duration, unread Ranges, use func(*kgo.Record)) (failed map[string]error, err error) {
 	return c.read(ctx, limit, unread, use, false)
 }
 
-// ReadWhole is Read, and fails if compaction has removed records of the ranges.
+// ReadWhole is Read, and fails if compaction has removed records of the ranges. It gives use the stand-ins of unreadable batches.
 func (c *Client) ReadWhole(ctx context.Context, limit time.Duration, unread Ranges, use func(*kgo.Record)) (failed map[string]error, err error) {
 	return c.read(ctx, limit, unread, use, true)
 }
@@ -162,7 +169,11 @@ func (c *Client) read(ctx context.Context, limit time.Duration, unread Ranges, u
 				unread[id] = checkpoint.Range{From: f.Records[n-1].Offset + 1, To: wanted.To}
 			}
 			for _, rec := range f.Records {
-				if ok && rec.Offset < wanted.To && !rec.Attrs.IsControl() {
+				switch batch := records.StandsFor(rec); {
+				case !ok || firstOffsetOf(rec) >= wanted.To || rec.Attrs.IsControl():
+				case batch != nil && !whole:
+					failed[id.Topic] = cmp.Or(failed[id.Topic], error(batch))
+				default:
 					use(rec)
 				}
 			}

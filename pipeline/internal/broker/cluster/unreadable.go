@@ -51,6 +51,17 @@ func (c *Consumer) stepOver(ctx context.Context, topic string, p *kgo.FetchParti
 	}
 }
 
+// isUnreadable reports whether err is about a batch that cannot be read, but can be stepped over.
+func isUnreadable(err error) bool { return errors.As(err, new(*records.UnreadableBatch)) }
+
+// firstOffsetOf returns the offset of a record, or the first one of the batch for which it stands in.
+func firstOffsetOf(r *kgo.Record) int64 {
+	if batch := records.StandsFor(r); batch != nil {
+		return batch.First
+	}
+	return r.Offset
+}
+
 // refetch fetches a partition from an offset, and returns only the error.
 func refetch(ctx context.Context, c *Client, id stream.Partition, offset int64) error {
 	leaders, err := c.LeadersOf(ctx, []string{id.Topic})

@@ -34,8 +34,7 @@ type step struct {
 // walk calls visit for the records of each range, in the order of offsets, until visit returns false or the range
 // ends. If the last offsets of a range were removed, the last step lies beyond it.
 //
-// A batch that is too large to read ends the walk of its partition. The other partitions are walked to their ends,
-// and the error is then a Stop that isTooLarge recognises.
+// A batch that cannot be read is one step, with its last offset and its largest timestamp.
 func (c *Client) walk(ctx context.Context, ranges Ranges, visit func(stream.Partition, step) bool) error {
 	left := maps.Clone(ranges)
 	for id, r := range left {
@@ -58,7 +57,7 @@ func (c *Client) walk(ctx context.Context, ranges Ranges, visit func(stream.Part
 		return err
 	}
 	defer consumer.Close()
-	var tooLarge error
+	consumer.StepOver()
 	for len(left) > 0 {
 		fetches, err := pollPatiently(ctx, consumer, left)
 		if err != nil {
@@ -73,8 +72,6 @@ func (c *Client) walk(ctx context.Context, ranges Ranges, visit func(stream.Part
 			switch more := left.visit(id, f.Records, visit); {
 			case more && f.Err == nil:
 				return
-			case more && isTooLarge(f.Err):
-				tooLarge = Denied(f.Err, "read topic "+id.Topic)
 			case more:
 				err = Denied(f.Err, "read topic "+id.Topic)
 			}
@@ -86,7 +83,7 @@ func (c *Client) walk(ctx context.Context, ranges Ranges, visit func(stream.Part
 		}
 		consumer.PauseFetchPartitions(ByTopic(done))
 	}
-	return tooLarge
+	return nil
 }
 
 // pollPatiently returns the next fetches of a walk, or an error that is not that of one partition.
@@ -110,7 +107,7 @@ func (all Ranges) visit(id stream.Partition, fetched []*kgo.Record, visit func(s
 		if rec.Offset < r.From { // the log was truncated, and the consumer has gone back to its start
 			continue
 		}
-		s := step{offset: rec.Offset, timestamp: rec.Timestamp.UnixMilli(), marker: rec.Attrs.IsControl(), removed: rec.Offset - r.From}
+		s := step{offset: rec.Offset, timestamp: rec.Timestamp.UnixMilli(), marker: rec.Attrs.IsControl(), removed: max(firstOffsetOf(rec)-r.From, 0)}
 		r.From = rec.Offset + 1
 		if !visit(id, s) || r.From >= r.To {
 			return false

@@ -133,6 +133,10 @@ func (p *printer) countUnsaid() {
 
 // printBad prints the selected rows of a bad record, or names its position if it may have any.
 func (p *printer) printBad(id stream.Partition, bad *stream.BadRecord) error {
+	if bad.Kind == stream.BadBatch {
+		p.Note(planner.PositionOf(id, bad.FirstOffset()) + " (dismissed) is a batch that cannot be read, so none of its records is among the rows.")
+		return nil
+	}
 	if bad.LeftOut || !p.mayBeInWindow(id, bad) {
 		return nil
 	}

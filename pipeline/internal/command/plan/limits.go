@@ -33,7 +33,7 @@ func (c *change) limits() []limit {
 		{"max_future", next.MaxFuture < old.MaxFuture, untried, "records that are further ahead of the clock become bad records"},
 		{"max_groups", next.MaxGroups < old.MaxGroups && len(next.GroupBy)+len(next.Without)+len(next.Series) > 0, untried,
 			"records of groups beyond the limit become bad records"},
-		{"max_samples", isLower(next.MaxSamples, old.MaxSamples) && preflight.KeepsSamples(planner.Open(c.next.Plan)), true, "the pipeline will stop if it has to keep more values"},
+		{"max_samples", isLower(next.MaxSamples, old.MaxSamples) && preflight.KeepsSamples(planner.Open(c.next.Plan)), true, "a shard will be paused if the pipeline has to keep more values"},
 		{"max_replay", slices.ContainsFunc(c.next.sizes(), c.replaysLess), true, "a restart that has to read more records again will be refused"},
 		{"on_error", next.OnError == spec.OnErrorFail, true, "one bad record will stop the pipeline"},
 		{"on_error", next.OnError == spec.OnErrorSkip, true, "bad records will be dropped without a dead letter"},

@@ -196,6 +196,11 @@ func (w *Worker) checkBatch(p *partition, b *stream.Batch) {
 func (d *dedupWork) noteUnknownSchemas(b *stream.Batch, fromOffset int64) (hasLostRows bool) {
 	for i := range b.Bad {
 		bad := &b.Bad[i]
+		// A client that knows the floor computes all its windows afresh, so none of them has counted the batch.
+		if bad.Kind == stream.BadBatch && bad.Offset >= fromOffset && b.Floor == nil {
+			mayHaveCounted := d.stepOverEarlier(bad)
+			hasLostRows = hasLostRows || mayHaveCounted
+		}
 		if !bad.Unknown || bad.Offset < fromOffset {
 			continue
 		}

@@ -35,6 +35,9 @@ func (s *shard) applyBad(p *partition, b *stream.Batch) error {
 		if bad.Offset >= p.offsets.applied && s.plan.WarnsOf(p.ID, bad) {
 			s.warnOfBad(p, b, bad)
 		}
+		if bad.Offset >= p.offsets.applied && bad.Kind == stream.BadBatch {
+			s.stepOver(p, bad)
+		}
 		var err error
 		switch {
 		case bad.Offset < p.offsets.applied:
@@ -63,7 +66,7 @@ func (s *shard) applyBad(p *partition, b *stream.Batch) error {
 
 // rejectBad handles a bad record in its first reading.
 func (s *shard) rejectBad(p *partition, bad *stream.BadRecord) error {
-	if s.plan.Dismisses(p.ID, bad.Offset) {
+	if s.plan.Dismisses(p.ID, bad.FirstOffset()) {
 		p.uncommitted.counts.countRecord(Fates{}, Fates{Skipped: int64(bad.Rows())})
 		return nil
 	}

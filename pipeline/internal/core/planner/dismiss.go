@@ -13,6 +13,8 @@ import (
 // This file has source.dismiss, which lists the bad records that the user has dealt with. Such a record is decoded like
 // any other, and yields no row, so the list cannot change a number. It is only skipped without a warning.
 //
+// An entry can also be the first offset of a Kafka batch that cannot be read, which would otherwise pause its shard.
+//
 // The list does not apply to a record that can be read. That includes one which max_future or max_groups refuses, because
 // another reading may accept it, and because a repair cannot tell which record has caused a stored future-records.
 
@@ -42,16 +44,18 @@ func (p Opened) Dismisses(id stream.Partition, offset int64) bool {
 	return isListed
 }
 
-// WarnsOf reports whether a record without rows gives its windows the warning bad-records.
+// WarnsOf reports whether a record without rows gives its windows a warning. A dismissed Kafka batch still does, because
+// nobody could see what it held.
 func (p Opened) WarnsOf(id stream.Partition, bad *stream.BadRecord) bool {
-	return !bad.LeftOut && !p.Dismisses(id, bad.Offset)
+	return bad.Kind == stream.BadBatch || !bad.LeftOut && !p.Dismisses(id, bad.Offset)
 }
 
-// CheckReadable returns a Stop if b stands for a Kafka batch that cannot be read.
+// CheckReadable returns a Stop if b has a Kafka batch that cannot be read, and that the spec does not dismiss.
 func (p Opened) CheckReadable(b *stream.Batch) error {
 	for i := range b.Bad {
-		if bad := &b.Bad[i]; bad.Kind == stream.BadBatch {
-			return stream.Stopf("%s", bad.Reason)
+		if bad := &b.Bad[i]; bad.Kind == stream.BadBatch && !p.Dismisses(b.Partition, bad.FirstOffset()) {
+			return stream.Stopf("%s. To go on without its %s, add %s to source.dismiss",
+				bad.Reason, words.Plural(bad.Preceding+1, "record"), PositionOf(b.Partition, bad.FirstOffset()))
 		}
 	}
 	return nil

@@ -82,7 +82,8 @@ func (u *Undated) Pass(eventTime int64) (r Range, settled bool) {
 		return Range{}, false
 	}
 	r = u.Unsettled()
-	if u.Largest == stream.None { // The record has no earlier neighbour.
+	// A single record without an earlier neighbour is taken to be near the next one. A whole batch can reach back any time.
+	if u.Largest == stream.None && !u.waiting.Has(stream.WindowsPartial) {
 		r.From = Earlier(min(eventTime, u.firstArrival), u.Grace)
 	}
 	r.To = min(r.To, Later(eventTime, u.Grace)+1)
@@ -107,11 +108,15 @@ type Rejection struct {
 // clock time.
 func RejectionOf(bad *stream.BadRecord, hasTimeField bool, timeLimit, now int64) Rejection {
 	r := Rejection{Offset: bad.Offset, Warning: stream.BadRecords, Times: bad.Times, TimeLimit: timeLimit, Arrival: now}
+	isBatch := bad.Kind == stream.BadBatch // Its timestamp is only that of its latest record.
+	if isBatch {
+		r.Warning = stream.WindowsPartial
+	}
 	if bad.Timestamp == 0 {
 		return r
 	}
 	r.Arrival = min(bad.Timestamp, now)
-	if !hasTimeField {
+	if !hasTimeField && !isBatch {
 		r.Times = []int64{bad.Timestamp}
 	}
 	return r

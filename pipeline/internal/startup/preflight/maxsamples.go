@@ -22,7 +22,7 @@ import (
 )
 
 // This file estimates whether the samples that exact quantiles, integral and time_weighted_mean keep fit in max_samples.
-// If they do not, the pipeline stops late in a long window, with all its sizes.
+// If they do not, a shard is paused late in a long window, with all its sizes.
 //
 // Some records of the last window show how many values an offset adds, and history.go finds how many offsets a window spans
 // in event time. Kafka's timestamps can only lower the estimate, since they make a history loaded at once look like a flood.
@@ -74,7 +74,7 @@ func (c *check) warnOfTooManySamples(ctx context.Context, usable Topics) {
 			remedies += " " + sentence(planner.Open(size).FewerHeldSamples())
 		}
 		f := finding.New(finding.TooManySamples, "At the rate of recent records, %s needs about %s for %s, but max_samples is "+
-			"%s. They would take at least %s MB, and a single worker would stop before the window ends.%s%s If several workers "+
+			"%s. They would take at least %s MB, and a single worker would pause a shard before the window ends.%s%s If several workers "+
 			"share the shards, and each stays within the limit, accept this finding with `--allow %s`.",
 			name, words.Plural(values, "sample"), strings.Join(names, " and "), words.Number(most), words.Number(megabytesOf(8*values)),
 			planner.LargestTopics(byTopic), remedies, finding.TooManySamples)

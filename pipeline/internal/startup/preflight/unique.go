@@ -115,7 +115,7 @@ func (c *check) tellRemembered(n int64, path string) {
 	switch most := planner.Open(c.plan).MaxSamples; {
 	case n*unique.Values > most:
 		f := finding.New(finding.UniqueTooLarge, "At the rate of recent records, deduplication has to keep about %s in "+
-			"memory (%d MB). They count as %s, but max_samples allows one worker only %s, so the pipeline may stop. "+
+			"memory (%d MB). They count as %s, but max_samples allows one worker only %s, so a shard may be paused. "+
 			"Raise max_samples, or shorten unique.within.",
 			words.Plural(n, "id"), megabytes, words.Plural(n*unique.Values, "sample"), words.Number(most))
 		c.warn(path, f.With(attrs...).With("values", n*unique.Values, "max_samples", most))

@@ -182,7 +182,7 @@ func (s *scanner) scanRestOfStages(ctx context.Context) error {
 			toProbe[id] = offsets
 		}
 	}
-	err := s.task.readRanges(ctx, noProgress, toProbe, func(r *kgo.Record) error {
+	err := cluster.ReadSources(ctx, s.task.Cluster, toProbe, func(_, _ int64) {}, func(r *kgo.Record) error {
 		if cluster.IsResult(r) {
 			isStage[r.Topic] = true
 		}
@@ -205,13 +205,13 @@ func (s *scanner) scanRestOfStages(ctx context.Context) error {
 	return s.scanRanges(ctx, rest)
 }
 
-// ReadBatches is like cluster.ReadAll, but cuts the records into batches of one partition each. A batch is never empty, and is
+// ReadBatches is like cluster.ReadSources, but cuts the records into batches of one partition each. A batch is never empty, and is
 // valid only during the call of use.
 func ReadBatches(
 	ctx context.Context, c *cluster.Client, ranges cluster.Ranges, progress func(done, total int64), use func([]*kgo.Record) error,
 ) error {
 	var batch []*kgo.Record
-	err := cluster.ReadAll(ctx, c, ranges, progress, func(r *kgo.Record) (err error) {
+	err := cluster.ReadSources(ctx, c, ranges, progress, func(r *kgo.Record) (err error) {
 		isFull := len(batch) == RecordsPerBatch
 		isOtherPartition := len(batch) > 0 && partitionOf(r) != partitionOf(batch[0])
 		if isFull || isOtherPartition {
@@ -236,6 +236,9 @@ func (s *scanner) scanBatch(ctx context.Context, batch []*kgo.Record) error {
 		return err
 	}
 	b := &s.buffer.Batches[0] // Its rows leave out the records that cannot be used, which are in b.Bad.
+	if err := s.plan.CheckReadable(b); err != nil {
+		return err
+	}
 	p := s.layout.partitions[id]
 
 	p.noteBatch(b)
@@ -258,7 +261,7 @@ func (s *scanner) noteBadRecords(p *scannedPartition, batch []*kgo.Record, b *st
 		if bad.LeftOut {
 			continue // It is a deletion, or the where filter leaves it out, whatever else is wrong with it.
 		}
-		if s.plan.Dismisses(b.Partition, bad.Offset) {
+		if s.plan.Dismisses(b.Partition, bad.FirstOffset()) {
 			s.bad.hasDismissed = true
 			continue
 		}

@@ -94,7 +94,9 @@ func (s *scanner) warnOfRejections(p *scannedPartition, b *stream.Batch) {
 			p.undated.Walk(b.Offsets[walked:before], b.Times[walked:before], timeLimit, rejections[i:i+1], place)
 			walked = before
 		}
-		s.lister.listRejection(p, b, r)
+		if r.Warning != stream.WindowsPartial { // A dismissed batch marks its windows, but has been dealt with.
+			s.lister.listRejection(p, b, r)
+		}
 	}
 	s.lister.passRows(p, b.Partition, b.Offsets[walked:], b.Times[walked:])
 	p.undated.Walk(b.Offsets[walked:], b.Times[walked:], timeLimit, nil, place)

@@ -6,8 +6,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
+	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -46,27 +49,32 @@ func resultsByRow(t *testing.T, w *world.World) map[world.Row]*kgo.Record {
 	return results
 }
 
-// compareAfterSkip returns how many results differ from the undisturbed ones. Each of those needs a warning, and no
-// window may be missing that begins after resumed.
-func compareAfterSkip(t *testing.T, w, undisturbed *world.World, resumed time.Time) (inexact int) {
+// compareAfterSkip checks that the results are those of the undisturbed run, and that only those near the time of the
+// batch have a warning.
+func compareAfterSkip(t *testing.T, w, undisturbed *world.World, batchTime time.Time) {
 	t.Helper()
 	got := resultsByRow(t, w)
 	want := resultsByRow(t, undisturbed)
-	for row, r := range want {
-		if got[row] == nil && row.Start.After(resumed) {
-			t.Errorf("the result %s is missing", r.Value)
-		}
+	if len(got) != len(want) {
+		t.Errorf("there are %d results, want %d", len(got), len(want))
 	}
+	warned := 0
 	for row, r := range got {
-		if want[row] != nil && bytes.Equal(r.Value, want[row].Value) {
+		if want[row] == nil || !bytes.Equal(r.Value, want[row].Value) {
+			t.Fatalf("the result %s differs", r.Value)
+		}
+		added := world.WarningsIn(r) &^ world.WarningsIn(want[row])
+		if added == 0 {
 			continue
 		}
-		inexact++
-		if !world.WarningsIn(r).Has(stream.WindowsUncertain) {
-			t.Errorf("the result %s differs, and has no warning", r.Value)
+		warned++
+		if added != stream.WindowsPartial || row.Start.After(batchTime) {
+			t.Errorf("the result %s has the warnings %v", r.Value, added)
 		}
 	}
-	return inexact
+	if warned == 0 {
+		t.Error("no result has a warning")
+	}
 }
 
 // runInTurn runs a subtest in virtual time, and waits for it. Such tests otherwise run side by side, which takes too
@@ -74,4 +82,72 @@ func compareAfterSkip(t *testing.T, w, undisturbed *world.World, resumed time.Ti
 func runInTurn(t *testing.T, name string, test func(*testing.T)) {
 	t.Helper()
 	t.Run(name, func(t *testing.T) { t.Run("alone", world.Virtually(test)) })
+}
+
+// A run fails at a batch that is too large, at offset 130. The operator does what the error advises, and the pipeline
+// has to continue with the results that it gives for the same records without that batch.
+func TestAdviceSkipsALargeBatch(t *testing.T) {
+	const (
+		before, after = 130, 900 // records
+		sessions      = "window: {session: 5s, max: 10m}, group_by: id, aggregates: {n: count()}"
+		often         = 10 * time.Second
+	)
+	tooLarge := zeroBatch(cluster.MaxBatch + 1)
+	for name, c := range map[string]struct {
+		source, settings string
+		step             time.Duration // between two records
+	}{
+		"timestamps": {"", minuteCounts, often},
+		"time field": {"time: t", minuteCounts, often},
+		"rollups":    {"", minuteCounts + ", rollups: [1h]", often},
+		"hopping":    {"", "window: {size: 10m, advance: 1m}, aggregates: {n: count()}", often},
+		"sessions":   {"", sessions, often},
+		"counter":    {"", "window: 1m, aggregates: {n: increase(t)}", often},
+
+		"unique":                {"unique: event", minuteCounts, often},
+		"unique and time field": {"unique: event, time: t", minuteCounts, often},
+		"unique and sessions":   {"unique: event", sessions, often},
+		"unique, slow topic":    {"unique: {by: event, within: 1d}", minuteCounts, time.Minute},
+	} {
+		runInTurn(t, name, func(t *testing.T) {
+			text := batchSpec(c.source, c.settings)
+			first := time.Now().Truncate(time.Hour).Add(-24 * time.Hour)
+			undisturbed := world.New(t, 14, map[string]int32{"a": 1})
+			putWithRetries(undisturbed, first, c.step, 0, before+after)
+			program.MustRun(undisturbed, text)
+
+			w := world.New(t, 14, map[string]int32{"a": 1})
+			putWithRetries(w, first, c.step, 0, before)
+			program.MustRun(w, text, program.KeepOpen)
+			appendBatch(w, stream.Partition{Topic: "a"}, tooLarge)
+			putWithRetries(w, first, c.step, before, before+after)
+			_, err := program.RunWith(w, text, program.KeepOpen)
+			w.WantLog(fmt.Sprint(err), "add a/0/130 to source.dismiss")
+
+			text = batchSpec("dismiss: a/0/130, "+c.source, c.settings)
+			program.MustRun(w, text, program.KeepOpen)
+			program.MustRun(w, text)
+			compareAfterSkip(t, w, undisturbed, first.Add(before*c.step))
+		})
+	}
+}
+
+// The backfill's range begins an hour after the batch, which only its deduplication reads.
+func TestBackfillStepsOverABatchBeforeItsRange(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := world.New(t, 14, map[string]int32{"a": 1})
+		first := time.Now().Truncate(time.Hour).Add(-6 * time.Hour)
+		w.PutEvery("a", first, 10*time.Second, 180)
+		appendBatch(w, stream.Partition{Topic: "a"}, zeroBatch(cluster.MaxBatch+1))
+		w.PutEvery("a", first.Add(30*time.Minute), 10*time.Second, 900)
+
+		request := kafka.BackfillRequest{From: first.Add(90 * time.Minute), To: first.Add(100 * time.Minute), Mode: kafka.BackfillOverwrite}
+		_, _, err := program.Backfill(w, batchSpec("unique: {by: t, within: 2d}", minuteCounts), request)
+		w.WantLog(fmt.Sprint(err), "add a/0/180 to source.dismiss")
+
+		program.WantBackfill(w, batchSpec("dismiss: a/0/180, unique: {by: t, within: 2d}", minuteCounts), request, 10, 0)
+		if warnings := w.WarningsIn("p"); len(warnings) > 0 {
+			t.Errorf("the results have the warnings %v", warnings)
+		}
+	})
 }

@@ -32,7 +32,7 @@ func TestTailWithABatchThatIsTooLarge(t *testing.T) {
 		cfg.UntilEnd = true
 		ctx, cancel := context.WithTimeout(t.Context(), 9*time.Second) // A start waits 10 seconds for records that may still come.
 		defer cancel()
-		if _, err := kafka.Run(ctx, cfg, []*planner.Plan{plan}); err == nil || !strings.Contains(err.Error(), "topic b, partition 0, offset 1") {
+		if _, err := kafka.Run(ctx, cfg, []*planner.Plan{plan}); err == nil || !strings.Contains(err.Error(), "add b/0/1 to source.dismiss") {
 			t.Errorf("got %v", err)
 		}
 	})

@@ -1,0 +1,49 @@
+package engine
+
+import (
+	"math"
+
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
+)
+
+// This file tells apart the two histories that a dismissed Kafka batch can have below the committed offset. If it could
+// never be read, its first reading has marked the windows next to it. If it was damaged later, its records have counted,
+// and now the open windows and the deduplicator lack them.
+//
+// The checkpoint already lists the records that were refused for an unknown schema id, for as long as they may be read
+// again. A batch that was stepped over joins that list, under an id of its own which no registry gives out.
+
+// pseudoSchema returns the id under which a batch is listed.
+func pseudoSchema(bad *stream.BadRecord) int32 { return math.MinInt32 + int32(bad.Offset%(1<<30)) }
+
+// noteSteppedOver lists a batch, and reports whether it was not listed before.
+func (p *partition) noteSteppedOver(bad *stream.BadRecord) (isNews bool) {
+	isNews = !p.replay.unknownSchemas.Refused(pseudoSchema(bad), bad.Offset)
+	p.replay.unknownSchemas.Add(pseudoSchema(bad), bad.Offset)
+	return isNews
+}
+
+// stepOver is called for a batch whose records the windows would have got. If they have counted before, they may have
+// been in any open window up to the largest event time of the commit.
+func (s *shard) stepOver(p *partition, bad *stream.BadRecord) {
+	isNews := p.noteSteppedOver(bad)
+	if isNews && bad.FirstOffset() < p.offsets.committed && !p.warnings.reevaluates {
+		s.warn(p, warned.Before(stream.WindowsPartial, warned.Later(p.progress.largestTime, 1)))
+	}
+}
+
+// stepOverEarlier is called for each batch that the deduplicator meets. It reports whether only the deduplicator needs
+// the batch, and its records may have counted, so that their copies would count again.
+func (d *dedupWork) stepOverEarlier(bad *stream.BadRecord) (hasLostRows bool) {
+	hasLostRows = true
+	for _, p := range d.inSizes {
+		if bad.Offset >= p.offsets.applied { // This size lists the batch when it applies it.
+			hasLostRows = false
+			continue
+		}
+		isNews := p.noteSteppedOver(bad)
+		hasLostRows = hasLostRows && isNews
+	}
+	return hasLostRows
+}
