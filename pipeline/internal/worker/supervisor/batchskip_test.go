@@ -3,7 +3,6 @@ package supervisor_test
 import (
 	"bytes"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -12,7 +11,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/pipeline/kafka"
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -51,27 +49,32 @@ func resultsByRow(t *testing.T, w *world.World) map[world.Row]*kgo.Record {
 	return results
 }
 
-// compareAfterSkip returns how many results differ from the undisturbed ones. Each of those needs a warning, and no
-// window may be missing that begins after resumed.
-func compareAfterSkip(t *testing.T, w, undisturbed *world.World, resumed time.Time) (inexact int) {
+// compareAfterSkip checks that the results are those of the undisturbed run, and that only those near the time of the
+// batch have a warning.
+func compareAfterSkip(t *testing.T, w, undisturbed *world.World, batchTime time.Time) {
 	t.Helper()
 	got := resultsByRow(t, w)
 	want := resultsByRow(t, undisturbed)
-	for row, r := range want {
-		if got[row] == nil && row.Start.After(resumed) {
-			t.Errorf("the result %s is missing", r.Value)
-		}
+	if len(got) != len(want) {
+		t.Errorf("there are %d results, want %d", len(got), len(want))
 	}
+	warned := 0
 	for row, r := range got {
-		if want[row] != nil && bytes.Equal(r.Value, want[row].Value) {
+		if want[row] == nil || !bytes.Equal(r.Value, want[row].Value) {
+			t.Fatalf("the result %s differs", r.Value)
+		}
+		added := world.WarningsIn(r) &^ world.WarningsIn(want[row])
+		if added == 0 {
 			continue
 		}
-		inexact++
-		if !world.WarningsIn(r).Has(stream.WindowsUncertain) {
-			t.Errorf("the result %s differs, and has no warning", r.Value)
+		warned++
+		if added != stream.WindowsPartial || row.Start.After(batchTime) {
+			t.Errorf("the result %s has the warnings %v", r.Value, added)
 		}
 	}
-	return inexact
+	if warned == 0 {
+		t.Error("no result has a warning")
+	}
 }
 
 // runInTurn runs a subtest in virtual time, and waits for it. Such tests otherwise run side by side, which takes too
@@ -81,37 +84,30 @@ func runInTurn(t *testing.T, name string, test func(*testing.T)) {
 	t.Run(name, func(t *testing.T) { t.Run("alone", world.Virtually(test)) })
 }
 
-// A pipeline stops at a batch that is too large, at offset 130. The operator does what the error advises, and the
-// pipeline has to continue with the results that it gives for the same records without that batch, or warn.
+// A run fails at a batch that is too large, at offset 130. The operator does what the error advises, and the pipeline
+// has to continue with the results that it gives for the same records without that batch.
 func TestAdviceSkipsALargeBatch(t *testing.T) {
 	const (
-		before, after  = 130, 900 // records
-		sessions       = "window: {session: 5s, max: 10m}, group_by: id, aggregates: {n: count()}"
-		toNextOffset   = "set the offset of the group to 131,"
-		further        = "If this error returns, move the offset further"
-		timed          = "time: t"
-		uniqueAndTimed = "unique: event, time: t"
-		often          = 10 * time.Second
+		before, after = 130, 900 // records
+		sessions      = "window: {session: 5s, max: 10m}, group_by: id, aggregates: {n: count()}"
+		often         = 10 * time.Second
 	)
 	tooLarge := zeroBatch(cluster.MaxBatch + 1)
 	for name, c := range map[string]struct {
 		source, settings string
 		step             time.Duration // between two records
-		advice           string
-		offsets          []int64 // The operator tries these in turn, and only the last one is far enough.
-		inexact          int     // results that differ, each with a warning
 	}{
-		"timestamps": {"", minuteCounts, often, toNextOffset, []int64{131}, 0},
-		"time field": {timed, minuteCounts, often, toNextOffset, []int64{131}, 0},
-		"rollups":    {"", minuteCounts + ", rollups: [1h]", often, toNextOffset, []int64{131}, 0},
-		"hopping":    {"", "window: {size: 10m, advance: 1m}, aggregates: {n: count()}", often, toNextOffset, []int64{131}, 0},
-		"sessions":   {"", sessions, often, toNextOffset, []int64{131}, 0},
-		"counter":    {"", "window: 1m, aggregates: {n: increase(t)}", often, toNextOffset, []int64{131}, 1}, // Its first window lacks the sample before it.
+		"timestamps": {"", minuteCounts, often},
+		"time field": {"time: t", minuteCounts, often},
+		"rollups":    {"", minuteCounts + ", rollups: [1h]", often},
+		"hopping":    {"", "window: {size: 10m, advance: 1m}, aggregates: {n: count()}", often},
+		"sessions":   {"", sessions, often},
+		"counter":    {"", "window: 1m, aggregates: {n: increase(t)}", often},
 
-		"unique":                {"unique: event", minuteCounts, often, further, []int64{131, 310}, 0},
-		"unique and time field": {uniqueAndTimed, minuteCounts, often, further, []int64{310}, 0},
-		"unique and sessions":   {"unique: event", sessions, often, further, []int64{310, 490}, 0},
-		"unique, slow topic":    {"unique: event", minuteCounts, time.Minute, further, []int64{190, 220}, 0},
+		"unique":                {"unique: event", minuteCounts, often},
+		"unique and time field": {"unique: event, time: t", minuteCounts, often},
+		"unique and sessions":   {"unique: event", sessions, often},
+		"unique, slow topic":    {"unique: {by: event, within: 1d}", minuteCounts, time.Minute},
 	} {
 		runInTurn(t, name, func(t *testing.T) {
 			text := batchSpec(c.source, c.settings)
@@ -126,38 +122,18 @@ func TestAdviceSkipsALargeBatch(t *testing.T) {
 			appendBatch(w, stream.Partition{Topic: "a"}, tooLarge)
 			putWithRetries(w, first, c.step, before, before+after)
 			_, err := program.RunWith(w, text, program.KeepOpen)
+			w.WantLog(fmt.Sprint(err), "add a/0/130 to source.dismiss")
 
-			for _, offset := range c.offsets {
-				if err == nil || !strings.Contains(err.Error(), c.advice) {
-					t.Fatalf("before the move to %d: got %v, want ...%s...", offset, err, c.advice)
-				}
-				var moved kadm.Offsets
-				moved.Add(kadm.Offset{Topic: "a", At: offset, LeaderEpoch: -1})
-				if err := kadm.NewClient(w.Client).CommitAllOffsets(t.Context(), "g.p", moved); err != nil {
-					t.Fatal(err)
-				}
-				_, err = program.RunWith(w, text, func(config *kafka.Config) { config.Accept, config.CloseOpen = true, false })
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-			program.MustRun(w, text) // The next start needs no flag.
-
-			firstRead := c.offsets[len(c.offsets)-1] - 1 // The batch has taken one offset.
-			resumed := first.Add(time.Duration(firstRead) * c.step)
-			if c.source == timed || c.source == uniqueAndTimed {
-				resumed = resumed.Add(5 * time.Minute) // A skipped record may have been ahead by max_future.
-			}
-			if inexact := compareAfterSkip(t, w, undisturbed, resumed); inexact != c.inexact {
-				t.Errorf("%d results differ from the undisturbed run, want %d", inexact, c.inexact)
-			}
+			text = batchSpec("dismiss: a/0/130, "+c.source, c.settings)
+			program.MustRun(w, text, program.KeepOpen)
+			program.MustRun(w, text)
+			compareAfterSkip(t, w, undisturbed, first.Add(before*c.step))
 		})
 	}
 }
 
-// The backfill's range begins an hour after the batch, which only its deduplication reads. Moving the offsets of the
-// live pipeline would not help it, and would cost that pipeline its open windows.
-func TestBackfillAdvisesNoMoveOfOffsets(t *testing.T) {
+// The backfill's range begins an hour after the batch, which only its deduplication reads.
+func TestBackfillStepsOverABatchBeforeItsRange(t *testing.T) {
 	world.InVirtualTime(t, func(t *testing.T) {
 		w := world.New(t, 14, map[string]int32{"a": 1})
 		first := time.Now().Truncate(time.Hour).Add(-6 * time.Hour)
@@ -167,8 +143,11 @@ func TestBackfillAdvisesNoMoveOfOffsets(t *testing.T) {
 
 		request := kafka.BackfillRequest{From: first.Add(90 * time.Minute), To: first.Add(100 * time.Minute), Mode: kafka.BackfillOverwrite}
 		_, _, err := program.Backfill(w, batchSpec("unique: {by: t, within: 2d}", minuteCounts), request)
-		if err == nil || !strings.Contains(err.Error(), "A backfill cannot skip the batch") || strings.Contains(err.Error(), "--accept-offsets") {
-			t.Errorf("got %v", err)
+		w.WantLog(fmt.Sprint(err), "add a/0/180 to source.dismiss")
+
+		program.WantBackfill(w, batchSpec("dismiss: a/0/180, unique: {by: t, within: 2d}", minuteCounts), request, 10, 0)
+		if warnings := w.WarningsIn("p"); len(warnings) > 0 {
+			t.Errorf("the results have the warnings %v", warnings)
 		}
 	})
 }
