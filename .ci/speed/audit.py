@@ -73,6 +73,8 @@ class Pipeline:
         return cost
 
     def backfill(self) -> Cost:
+        """Edits a formula first, because a backfill leaves the right results alone."""
+        self.spec.write_text(self.spec.read_text().replace("sum(tokens)", "sum(tokens) + 1"))
         cost, report = self.measure("backfill", *RANGE, "--overwrite")
         expect(f"(replacing {RESULTS})" in report, f"not all results were written: {report}")
         return cost

@@ -68,7 +68,7 @@ func (o *backfillOptions) bind(fs *pflag.FlagSet) {
 	o.bindRange(fs)
 	fs.StringVar(&o.sink, "sink", "", "write to `TOPIC` instead of the live sink; accepts the same template as sink.topic")
 	fs.BoolVar(&o.onlyMissing, "only-missing", false, "write only the results that are missing from the live sink")
-	fs.BoolVar(&o.overwrite, "overwrite", false, "write the results to the live sink again, with the same keys and timestamps")
+	fs.BoolVar(&o.overwrite, "overwrite", false, "write the results that have changed to the live sink again, with the same keys and timestamps")
 	fs.BoolVar(&o.withdraw, "withdraw", false, "with --overwrite, write a tombstone for each existing result that the "+
 		"spec no longer yields")
 	fs.StringVar(&o.lateness, "max-lateness", "", "stop looking for late records once timestamps are `DURATION` past "+

@@ -205,8 +205,12 @@ def live(site: Site) -> None:
         harness.until("both workers to join", lambda: all(len(group) == 2 for group in of_workers()))
         before = of_workers()
         rounds = 0
+        # A backfill leaves identical results alone, so this one writes the same values in another format.
+        as_json = WORK / "readonly-json.json"
+        as_json.write_text(site.spec.read_text().replace('"format": "avro"', '"format": "json"'))
         for n in range(OPTIONS.days):
-            backfill = pool.submit(site.call, "backfill", "--only", "usage", "--overwrite", "--from", stamp(day(n)), "--to", stamp(day(n + 1)))
+            flags = ["--only", "usage", "--overwrite", "--from", stamp(day(n)), "--to", stamp(day(n + 1))]
+            backfill = pool.submit(processes.run, [AGGRUN, "backfill", "-f", as_json, *flags])
             while not backfill.done():
                 answers = [pool.submit(command, pipeline, site.auditor) for pipeline in site.pipelines for command in (site.audit, site.explain)]
                 while not all(answer.done() for answer in answers):
@@ -215,7 +219,7 @@ def live(site: Site) -> None:
                 for answer in answers:
                     answer.result()
                 rounds += 1
-            report, _ = backfill.result()
+            report = backfill.result().stdout
             expect(f" {4 * CUSTOMERS} results written" in report, f"the backfill has not replaced its day: {report}")
         site.send(25)
         closed = "SELECT count(*) FROM usage WHERE window_status <> 'partial' AND window_end - window_start = '1 day'"

@@ -272,16 +272,17 @@ def other_server(job: Job, flags: list[str]) -> str:
 
 
 def deleted_and_backfilled(job: Job) -> str:
-    """The backfill's results equal the last ones in the updates topic, so only the sink gets them again."""
+    """The sink has lost its results. They equal the last ones in the updates topic, so only the sink gets them again."""
     story = Story(job, customers=5)
-    story.play("+export +updates days")
+    story.play("+export +updates days sync")
+    delete_records(job.sink)
     delete = "DELETE FROM usage WHERE window_status <> 'partial'"
     job.database.sql(delete)
     story.backfill()
     story.sync()
     story.late()
     story.sync()
-    # A backfill does not write what an earlier backfill has left in the sink, so the second repair takes a rewind.
+    # A backfill does not write what the sink already has, so the second repair takes a rewind.
     job.database.sql(delete)
     rewind(job)
     story.sync()

@@ -119,14 +119,12 @@ func (b *backfilled) killAt(ctx context.Context, point string, before, all int, 
 }
 
 func (b *backfilled) overwrite(ctx context.Context, live *set) error {
-	for _, name := range []string{"overwrite", "overwrite-again"} {
-		if _, err := b.backfill(ctx, name, "--overwrite"); err != nil {
-			return err
-		}
+	if _, err := b.backfill(ctx, "overwrite", "--overwrite"); err != nil {
+		return err
 	}
 	after, err := b.inRange(ctx, b.live)
 	if err == nil {
-		b.check(len(after.twice) == len(live.windows), "two runs of --overwrite wrote %d windows again", len(after.twice))
+		b.check(len(after.twice) == 0, "--overwrite wrote %d right windows again", len(after.twice))
 		b.same(live, after, "--overwrite")
 	}
 	return err

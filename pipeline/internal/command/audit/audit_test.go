@@ -194,7 +194,8 @@ func TestEndToEndAuditRetention(t *testing.T) {
 			s.deploy()
 			end := s.Settled(s.Prefix + "1d")[0]
 			s.add(1, "a")
-			s.repair(s.finds(fails, "", 7, "1d 1 a different 124/24"), 8)
+			s.add(1, "b")
+			s.repair(s.finds(fails, "", 6, "1d 1 a different 124/24", "1d 1 b different 340/240"), 8)
 			s.add(6, "a")
 			s.deploy()
 			s.RemoveBefore("1d", end)

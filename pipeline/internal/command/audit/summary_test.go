@@ -31,6 +31,7 @@ func TestSummaryOfAnAudit(t *testing.T) {
 			if !slices.Equal(size.Offsets, want) || len(size.Notes) > 0 {
 				s.T.Errorf("got the offsets %v and the notes %q, want %v and none", size.Offsets, size.Notes, want)
 			}
+			s.add(2, "a")
 			s.backfill("--overwrite")
 			results := s.Records(s.Prefix + "1d")
 			if mark := string(records.BackfillMark(results[len(results)-1])); len(size.SpecDigest) != 8 || !strings.Contains(mark, size.SpecDigest) {

@@ -41,7 +41,7 @@ func Decide(run *Run, w *Window, r *Result) Decision {
 		return Decision{Sink: keep(protection), Updates: keep(protection), Excuse: excuse}
 	}
 	sink := answerForSink(run, w, r)
-	return Decision{Sink: sink, Updates: answerForUpdates(run, w, r, sink), Excuse: excuse}
+	return Decision{Sink: sink, Updates: answerForUpdates(run, w, r, sink), Excuse: excuse, WritesOnlyChanges: writesOnlyChanges(run, w)}
 }
 
 // Decision says what happens to one result.
@@ -52,6 +52,8 @@ type Decision struct {
 	// None. An audit does not call a result wrong that has an excuse. An excuse does not mean that both topics are kept:
 	// with CountedMore, the sink can still get a result of which the updates topic keeps a better version.
 	Excuse Reason
+	// WritesOnlyChanges says that the sink keeps those results of the window that the run would write just as they are.
+	WritesOnlyChanges bool
 }
 
 // Answer says what happens in one topic, and why.
@@ -98,6 +100,7 @@ const (
 	Present        // the sink has the result, and the mode replaces nothing
 	Outdated       // the same, but an earlier backfill into this --sink wrote it before some of its records came
 	SeemsCurrent   // the headers say that the stored version is current, and only its values could show otherwise
+	Identical      // the sink has the very record that the run would write
 	KnowsBetter    // the stored version is current, and may have been computed from records that this run lacks
 
 	// These explain what happens to a stored result that the run has not yielded, and that has no excuse.

@@ -64,7 +64,7 @@ func TestOverwriting(t *testing.T) {
 	r := given(t, overwrite)
 	r.sink("A missing result is written.", write(Missing))
 	r.updates("An updates topic is written only if the spec has one.", keep(TopicUnused))
-	r.sink("The result of a worker is replaced, even if it is right.", write(Differs), inSink(worker, 10))
+	r.sink("The result of a worker is replaced, unless its record is the same.", write(Differs), inSink(worker, 10))
 	r.sink("So is that of another spec.", write(Differs), inSink(otherSpec, 10))
 	r.sink("Other groups and window sizes do not matter.", write(Missing), unyieldedGroup, otherSize)
 	r.sink("A new winner is added to a ranking.", write(Missing), ranked(2))
@@ -77,6 +77,23 @@ func TestOverwriting(t *testing.T) {
 	r.sink("It clears start-estimated too.", write(Differs), inSink(thisSpec, 10, warned(stream.StartEstimated)))
 	r.sink("It adds a new warning.", write(Differs), inSink(thisSpec, 10), carries(stream.BadRecords))
 	r.sink("It gives a result of a former shard its present one.", write(Differs), inSink(thisSpec, 10, formerShard))
+}
+
+func TestIdenticalResults(t *testing.T) {
+	r := given(t, overwrite, inSink(worker, 10, identical), storedResults(1))
+	r.sink("A result that would be written just as it is stays.", keep(Identical))
+	r.sink("So does that of another spec.", keep(Identical), inSink(otherSpec, 10, identical))
+	r.sink("A new group changes nothing about that.", keep(Identical), neighbour())
+	r.sink("Nor does a group that has changed.", keep(Identical), storedResults(2), neighbour(inSink(worker, 9)))
+	r.updates("The updates topic still gets what differs there.", write(Differs), inUpdates(otherSpec, 10))
+	r.sink("A window with a leftover is written as a whole.", write(Differs), storedResults(2), neighbour())
+
+	r = given(t, overwrite, inSink(worker, 10, identical), storedResults(2))
+	r.sink("So is one in which a better result is kept.", write(Differs), neighbour(inSink(thisSpec, 11)))
+	r.sink("So is one in which a result is kept for lost samples.", write(Differs), neighbour(inSink(worker, 9), doubtful))
+	r.sink("So is one that has a result of a former shard.", write(Differs), neighbour(inSink(worker, 10, formerShard)))
+	r.sink("So is one that this spec has begun to write as a whole.", write(Differs), neighbour(inSink(thisSpec, 10, whole)))
+	r.sink("What another spec has begun does not count.", keep(Identical), neighbour(inSink(otherSpec, 10, whole)))
 }
 
 // Only SeemsCurrent makes a backfill compare the values.

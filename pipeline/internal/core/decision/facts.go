@@ -55,6 +55,9 @@ type Window struct {
 	StoredTotal int64
 	// Ranked is the number of results that the sink has in the window. It is 0 unless the spec has top.
 	Ranked int
+	// StoredResults is the number of results that the sink has in the window and the shard. It is 0 unless the run writes
+	// to the sink in the mode Overwrite.
+	StoredResults int
 
 	Overlap  Overlap  // only for the mode OnlyMissing
 	Revision Revision // only for the mode Revising
@@ -116,7 +119,9 @@ type Stored struct {
 
 	HasSameDigest  bool // in the updates topic, its header says that it has the values of the computed version
 	HasOtherValues bool // its decoded values were compared with those of the computed version, and differ
+	IsIdentical    bool // in the sink, its record was compared with that of the computed version, and is the same
 
+	RewroteWindow   bool // in the sink, its label says that all results of its window were written again
 	IsOfFormerID    bool // the pipeline has written it under another id; only for a result that was not computed
 	IsOfFormerShard bool // it names no present shard, so it may cover other records than the computed version
 	IsOfOtherShard  bool // it names a shard that the revision run does not compute
@@ -165,14 +170,14 @@ type sums struct {
 
 	hasFewer     bool // one has fewer records than its last complete version
 	hasUnchanged bool // one has records, and as many as its version in the sink
-	hasHarmful   bool // one would replace a better version; only known if the run writes ranks
+	hasHarmful   bool // one would replace a better version under the mode Overwrite
+	needsWhole   bool // one is a further reason to write the window as a whole (writesOnlyChanges)
 }
 
-// NeedsAllResults reports whether some rule may keep the window as a whole, and so has to see all its computed results
-// first. With --overwrite, that is usual for a source whose retention has removed records. The exported fields of w must
-// have been set.
+// NeedsAllResults reports whether some rule may keep or write the window as a whole, and so has to see all its computed
+// results first. With --overwrite, that is so for every window that has results. The exported fields of w must have been set.
 func (w *Window) NeedsAllResults(run *Run) bool {
-	return run.Mode == Revising || run.WritesRanks || w.GuardsTotal(run) || w.Overlap.HasUnyieldedGroup
+	return run.Mode == Revising || run.WritesRanks || w.GuardsTotal(run) || w.Overlap.HasUnyieldedGroup || w.StoredResults > 0
 }
 
 // GuardsTotal reports whether the window is kept if its total count would fall. It does not depend on StoredTotal.
@@ -198,8 +203,13 @@ func (w *Window) Add(run *Run, r *Result) {
 	if r.Computed.Count > 0 && r.Computed.Count == r.InSink.Count {
 		s.hasUnchanged = true
 	}
-	if run.WritesRanks && isHarmful(run, w, r) {
+	if run.Mode == Overwrite && isHarmful(run, w, r) {
 		s.hasHarmful = true
+	}
+	// A later stage takes the older results beside such a version for leftovers, until they have been written again too.
+	staysAsRewrite := r.InSink.RewroteWindow && r.InSink.SpecVersion == run.SpecVersion
+	if staysAsRewrite || mayLackSamples(run, w, r) || r.InSink.IsOfFormerShard {
+		s.needsWhole = true
 	}
 }
 

@@ -81,6 +81,7 @@ func beforeEdit(s *situation)   { s.window.Revision.PrecedesEdit = true }
 func losesLookups(s *situation) { s.window.Revision.LosesLookups = true }
 
 func storedTotal(n int64) fact   { return func(s *situation) { s.window.StoredTotal = n } }
+func storedResults(n int) fact   { return func(s *situation) { s.window.StoredResults = n } }
 func groupsInSink(n int) fact    { return func(s *situation) { s.window.Revision.GroupsInSink = n } }
 func groupsInUpdates(n int) fact { return func(s *situation) { s.window.Revision.GroupsInUpdates = n } }
 
@@ -122,6 +123,8 @@ func storedAs(specVersion uint32, count int64, details []func(*Stored)) Stored {
 func partial(s *Stored)     { s.IsPartial = true }
 func sameDigest(s *Stored)  { s.HasSameDigest = true }
 func otherValues(s *Stored) { s.HasOtherValues = true }
+func identical(s *Stored)   { s.IsIdentical = true }
+func whole(s *Stored)       { s.RewroteWindow = true }
 func formerID(s *Stored)    { s.IsOfFormerID = true }
 func formerShard(s *Stored) { s.IsOfFormerShard = true }
 func otherShard(s *Stored)  { s.IsOfOtherShard = true }
@@ -209,7 +212,7 @@ func (r rules) inOrder(causes ...cause) {
 }
 
 var reasonNames = strings.Fields(`None Missing Guessed Differs DiffersWithFewer LeadIn OutsideRequest TopicUnused Present
-	Outdated SeemsCurrent KnowsBetter Leftover OfFormerID LeftoverInputs AddsMisses MovesRecords NeedsWithdrawal Conflict
+	Outdated SeemsCurrent Identical KnowsBetter Leftover OfFormerID LeftoverInputs AddsMisses MovesRecords NeedsWithdrawal Conflict
 	NewWinner KeptRanks LowerTotal CountedMore FewerRecords LostSamples PerhapsNewer PerhapsDeclared InKeptWindow
 	NotRecomputed PerhapsRemoved PerhapsMisjudged AtEdgeOfRange PerhapsRejected`)
 
@@ -223,7 +226,7 @@ func TestWhichReasonsProtect(t *testing.T) {
 	}
 	others := []Reason{
 		None, Missing, Guessed, Differs, DiffersWithFewer, LeadIn, OutsideRequest, TopicUnused, Present, Outdated,
-		SeemsCurrent, KnowsBetter, Leftover, OfFormerID,
+		SeemsCurrent, Identical, KnowsBetter, Leftover, OfFormerID,
 	}
 	for reason := None; reason <= PerhapsRejected; reason++ {
 		if got := reason.Protects(); got == slices.Contains(others, reason) {

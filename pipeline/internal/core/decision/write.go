@@ -31,6 +31,8 @@ func answerForSink(run *Run, w *Window, r *Result) Answer {
 		return r.InSink.keepAsCurrent(run, &r.Computed)
 	case mayLackSamples(run, w, r):
 		return keep(LostSamples)
+	case r.InSink.IsIdentical && writesOnlyChanges(run, w):
+		return keep(Identical)
 	}
 
 	// A revision can have more records than the version in the sink. Replaced inputs explain a lower count.
@@ -39,6 +41,16 @@ func answerForSink(run *Run, w *Window, r *Result) Answer {
 		return write(DiffersWithFewer)
 	}
 	return write(Differs)
+}
+
+// writesOnlyChanges reports whether --overwrite leaves the identical results of a window alone.
+//
+// It does not if an outdated result may stay in the window. Say that a meter has moved from no site to site A, and that the
+// result without a site is not withdrawn yet. A later stage can tell that this result must not count only because all others
+// of its window have been written again.
+func writesOnlyChanges(run *Run, w *Window) bool {
+	yieldsAll := w.computed.foundInSink >= w.StoredResults
+	return run.Mode == Overwrite && yieldsAll && !w.computed.hasHarmful && !w.computed.needsWhole
 }
 
 // answerForUpdates says whether a computed result is written to the updates topic, given the answer for the sink.

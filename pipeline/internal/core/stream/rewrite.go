@@ -20,6 +20,10 @@ const (
 	// Overlaps is a result that shares records with earlier windows, and has new records too. For example, the size
 	// changed from 1h to 6h at 15:00, and the window from 12:00 to 18:00 follows three written hours.
 	Overlaps
+	// RewritesChanges is a result of a window that had results, of which a backfill writes only those that have changed. The
+	// others stay, and none is a leftover. It is stored as RewritesWindow, which means the same to a consumer that upserts, and
+	// package backfill adds a header of its own.
+	RewritesChanges
 )
 
 // rewriteNames has the values of the header aggrun-rewrite. They are stored in sinks, so they must not change.
@@ -28,12 +32,13 @@ var rewriteNames = [...]string{
 	RewritesWindow:  "window",
 	AddsToWindow:    "addition",
 	Overlaps:        "overlap",
+	RewritesChanges: "window",
 }
 
 // String returns the value of the header aggrun-rewrite, which is "" for Unlabelled.
 func (r Rewrite) String() string { return rewriteNames[r] }
 
-// ParseRewrite is the inverse of String. A value of a later release counts as Overlaps, which leads to a warning.
+// ParseRewrite returns the first label with such a String. A value of a later release counts as Overlaps, which leads to a warning.
 func ParseRewrite(text string) Rewrite {
 	for label, name := range rewriteNames {
 		if name == text {

@@ -154,7 +154,8 @@ func TestBackfillKeepsAndNamesWhatTheSameSpecHasCounted(t *testing.T) {
 			w.PutOne("t1", world.April)
 			program.MustRun(w, text)
 		},
-		"backfill": func(w *world.World) {
+		"backfill": func(w *world.World) { // Only a result that it replaces says which spec has counted it.
+			program.MustBackfill(w, strings.Replace(text, "operations: sum", "operations: max", 1), overwriting)
 			program.MustBackfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite})
 		},
 	} {

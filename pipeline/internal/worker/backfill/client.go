@@ -123,7 +123,7 @@ func (c *Client) chooseResults(commit *engine.Commit) (err error) {
 	for i := range commit.Results {
 		if c.decisions[i].Sink.Action == decision.Write {
 			labelled := commit.Results[i]
-			labelled.Rewrite = c.judge.sink.history.labelFor(&labelled, c.job.task.traits.replaces)
+			labelled.Rewrite = c.judge.sink.history.labelFor(&labelled, c.decisions[i], c.job.task.traits.replaces)
 			c.forSinks = append(c.forSinks, labelled)
 		}
 	}

@@ -68,7 +68,7 @@ func TestDismiss(t *testing.T) {
 	t.Run("a backfill clears the warning for good", world.Virtually(func(t *testing.T) {
 		w := withBadRecords(t)
 		program.MustRun(w, text)
-		program.WantBackfill(w, text, overwriting, 3, 0)
+		program.WantBackfill(w, text, overwriting, 0, 0)
 		program.WantBackfill(w, all, overwriting, 3, 0)
 		program.WantBackfill(w, all, overwriting, 0, 0)
 		w.WantWarnings("out", "1: 2", "2: 2", "3: 2")

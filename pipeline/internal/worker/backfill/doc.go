@@ -103,6 +103,7 @@
 //	sink.go         the results that the sinks have; provenances.go keeps millions of them in memory
 //	updates.go      the versions in the updates topics
 //	resultid.go     what makes two records the same result; provenance.go and values.go compare them
+//	identical.go    the records that --overwrite would write just as they are
 //	movedkeys.go    the results that one key has in several shards
 //	totals.go       the total count of each window; revisegroups.go has its number of groups
 //	conflicts.go    the results of other groups and window sizes

@@ -56,12 +56,11 @@ func (j *Job) newJudge(ctx context.Context, comparison *valueComparison) (*judge
 // decide returns the decision about each of the Results of a commit. The list is valid until the next call.
 func (j *judge) decide(commit *engine.Commit) []decision.Decision {
 	j.sink.inheritFormers(commit.Results)
-	return j.decideWith(commit, nil)
+	return j.decideWith(commit, compared{})
 }
 
-// decideWith is the part of decide that leaves j.sink as it is, and so can be repeated. hasOtherValues has the stored
-// versions, in either topic, whose values are known to differ (values.go). It may be nil.
-func (j *judge) decideWith(commit *engine.Commit, hasOtherValues map[resultID]bool) []decision.Decision {
+// decideWith is the part of decide that leaves j.sink as it is, and so can be repeated with what a comparison has found.
+func (j *judge) decideWith(commit *engine.Commit, found compared) []decision.Decision {
 	run := &j.facts.run
 	j.decisions = j.decisions[:0]
 	for first := 0; first < len(commit.Results); {
@@ -72,12 +71,12 @@ func (j *judge) decideWith(commit *engine.Commit, hasOtherValues map[resultID]bo
 		if window.NeedsAllResults(run) {
 			// The facts of each result are gathered twice rather than kept, since a window can have millions of groups.
 			for i := first; i < end; i++ {
-				result := j.resultFacts(commit, i, hasOtherValues)
+				result := j.resultFacts(commit, i, found)
 				window.Add(run, &result)
 			}
 		}
 		for i := first; i < end; i++ {
-			result := j.resultFacts(commit, i, hasOtherValues)
+			result := j.resultFacts(commit, i, found)
 			j.decisions = append(j.decisions, decision.Decide(run, &window, &result))
 		}
 		first = end
@@ -108,6 +107,9 @@ func (j *judge) windowFacts(results []stream.Result) decision.Window {
 	if len(j.sink.ranked) > 0 {
 		window.Ranked = j.sink.ranked[j.ids.windowID(stream.IDOf(first))]
 	}
+	if len(j.sink.storedResults) > 0 {
+		window.StoredResults = j.sink.storedResults[j.ids.windowKeyOf(first)]
+	}
 	if window.GuardsTotal(&j.facts.run) { // No other window needs its total.
 		hasSameBasis := j.facts.windows.anyRange(first, func(w *windowRange) bool { return w.hasSameBasis(first.End) })
 		window.StoredTotal = existingTotal(j.sink.totals[j.ids.windowKeyOf(first)], j.versions.totalOf(first), hasSameBasis)
@@ -118,8 +120,8 @@ func (j *judge) windowFacts(results []stream.Result) decision.Window {
 	return window
 }
 
-// resultFacts returns the facts about the i-th result of a commit. hasOtherValues is as in decideWith.
-func (j *judge) resultFacts(commit *engine.Commit, i int, hasOtherValues map[resultID]bool) decision.Result {
+// resultFacts returns the facts about the i-th result of a commit.
+func (j *judge) resultFacts(commit *engine.Commit, i int, found compared) decision.Result {
 	r := &commit.Results[i]
 	result := decision.Result{
 		Computed: decision.Computed{
@@ -136,7 +138,8 @@ func (j *judge) resultFacts(commit *engine.Commit, i int, hasOtherValues map[res
 	id := j.ids.sinkID(r)
 	if existing, isInSink := j.sink.inSink.lookUp(id); isInSink {
 		result.InSink = existing.stored()
-		result.InSink.HasOtherValues = hasOtherValues[id]
+		result.InSink.HasOtherValues = found.hasOtherValues[id]
+		result.InSink.IsIdentical = found.isIdentical[id]
 	}
 	if last := j.versions.lastOf(r); last != (version{}) {
 		result.InUpdates = last.stored()
@@ -145,7 +148,7 @@ func (j *judge) resultFacts(commit *engine.Commit, i int, hasOtherValues map[res
 			update := &commit.Updates[i]
 			// A digest includes the warnings, which are compared by other rules.
 			result.InUpdates.HasSameDigest = last.digest == digestWith(update, last.warnings)
-			result.InUpdates.HasOtherValues = len(hasOtherValues) > 0 && hasOtherValues[j.ids.updateID(update)]
+			result.InUpdates.HasOtherValues = len(found.hasOtherValues) > 0 && found.hasOtherValues[j.ids.updateID(update)]
 		}
 	}
 

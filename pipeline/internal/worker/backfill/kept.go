@@ -38,7 +38,7 @@ func copyWithWarnings(record *kgo.Record, last provenance, rejections stream.War
 	copied := records.Clone(record)
 	copied.Headers = slices.DeleteFunc(copied.Headers, func(h kgo.RecordHeader) bool {
 		isReplaced := slices.ContainsFunc(own, func(other kgo.RecordHeader) bool { return other.Key == h.Key })
-		return isReplaced || h.Key == records.HeaderWritten || h.Key == records.HeaderUpdatesTopic
+		return isReplaced || h.Key == headerOthers || h.Key == records.HeaderWritten || h.Key == records.HeaderUpdatesTopic
 	})
 	copied.Headers = append(copied.Headers, own...)
 	return copied

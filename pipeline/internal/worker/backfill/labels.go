@@ -3,11 +3,13 @@ package backfill
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/decision"
 	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -54,13 +56,26 @@ func isWindowOfPlan(plan planner.Opened, r *stream.Result) bool {
 
 func lastMomentOf(r *stream.Result) engine.Gap { return engine.Gap{From: r.End - 1, To: r.End} }
 
+// headerOthers tells the label RewritesChanges from RewritesWindow, whose name it shares.
+const headerOthers = "aggrun-others"
+
+// labelOf returns the label of a stored result.
+func labelOf(r *kgo.Record) stream.Rewrite {
+	if slices.ContainsFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == headerOthers }) {
+		return stream.RewritesChanges
+	}
+	return records.RewriteOf(r)
+}
+
 // labelFor returns the label of a computed result that is about to be written to its sink. replaces says that
-// the run writes its windows again as a whole, rather than adding to them.
-func (h sinkHistory) labelFor(r *stream.Result, replaces bool) stream.Rewrite {
+// the run replaces the results of its windows, rather than adding to them.
+func (h sinkHistory) labelFor(r *stream.Result, d decision.Decision, replaces bool) stream.Rewrite {
 	hadResults := h.ends.overlap(r, lastMomentOf(r)) || h.others.overlap(r, periodOf(r)) || h.losses.mayInclude(r)
 	switch {
 	case !hadResults:
 		return stream.RewritesNothing
+	case d.WritesOnlyChanges:
+		return stream.RewritesChanges
 	case replaces:
 		return stream.RewritesWindow
 	default:

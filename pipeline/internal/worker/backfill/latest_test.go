@@ -123,7 +123,7 @@ func TestBothResultsOfAMovedKeyStand(t *testing.T) {
 	}, 10, 101)
 	f("one is withdrawn", func(w *world.World) {
 		program.MustBackfill(w, sharded, overwriting)
-		program.WantBackfill(w, where("x > 1"), withdrawing, 1, 1)
+		program.WantBackfill(w, where("x > 1"), withdrawing, 0, 1)
 		program.WantBackfill(w, where("x > 1"), withdrawing, 0, 0)
 	}, 10)
 	f("one is missing", func(w *world.World) {

@@ -46,6 +46,7 @@ func (o *outputs) provenanceOf(r *kgo.Record) provenance {
 		Version:         cluster.VersionOf(r, o.partitionCounts[r.Topic]),
 		warnings:        cluster.WarningsOf(r),
 		addedWarnings:   addedWarningsOf(r),
+		label:           labelOf(r),
 		isOfOtherShard:  o.isOtherShard(shard),
 		isOfFormerShard: o.ids.isFormerShard(shard),
 	}

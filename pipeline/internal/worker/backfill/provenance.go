@@ -32,6 +32,8 @@ type provenance struct {
 	warnings stream.Warnings
 	// addedWarnings are those of them that a backfill has added without computing the result (kept.go).
 	addedWarnings stream.Warnings
+	// label is that in the header aggrun-rewrite (labels.go).
+	label stream.Rewrite
 	// isOfOtherShard says that a revision run has read the result, but does not compute its shard (outputs.go).
 	isOfOtherShard bool
 	// isOfFormerShard says that the result may cover other records than the new one that replaces it (movedkeys.go).
@@ -46,6 +48,7 @@ func (p provenance) stored() decision.Stored {
 		Count:           p.Count,
 		Changes:         p.Changes,
 		Warnings:        p.warnings,
+		RewroteWindow:   p.label == stream.RewritesWindow,
 		IsOfFormerShard: p.isOfFormerShard,
 		IsOfOtherShard:  p.isOfOtherShard,
 	}
@@ -124,6 +127,9 @@ func (j *Job) Mark(headers []kgo.RecordHeader, r *stream.Result) []kgo.RecordHea
 	if isForSink := r.Status == 0; isForSink {
 		headers = append(headers, records.Written(time.Now().UnixNano()))
 		headers = m.withUpdatesTopic(headers, r.Sink)
+	}
+	if r.Rewrite == stream.RewritesChanges {
+		headers = append(headers, kgo.RecordHeader{Key: headerOthers, Value: []byte("unchanged")})
 	}
 	return headers
 }

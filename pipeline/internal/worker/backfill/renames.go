@@ -62,7 +62,7 @@ func (s *inputReader) joinRenamedWriters() {
 		c := contributions[in.window]
 		switch {
 		case in.isTombstone, in.label == stream.AddsToWindow:
-		case in.label == stream.RewritesWindow:
+		case in.isRewrite():
 			c.hasRewrite = true
 		default:
 			c.hasOriginal = true
@@ -124,7 +124,7 @@ func (s *inputReader) hasPreceded(former, present *inputWindow) bool {
 func (s *inputReader) warnOfRivals(standing []*input) {
 	for _, in := range standing {
 		isRival := func(other *input) bool { return other.window.writer != in.window.writer && other.keyHash == in.keyHash }
-		if in.label == stream.RewritesWindow && slices.ContainsFunc(standing, isRival) {
+		if in.isRewrite() && slices.ContainsFunc(standing, isRival) {
 			s.warnOfUncertain(in)
 		}
 	}

@@ -19,7 +19,7 @@ func TestBackfillWarnsOfWhatItMayHaveMissed(t *testing.T) {
 		text := hourlySums(halfHourSessions)
 		w.put(0, "a", 0.9, 1, 1.2, 3, 12)
 		w.runLive(text)
-		w.WantNoLog(program.WantBackfill(w.World, text, overwrite(0, 5), 2, 0), warning)
+		w.WantNoLog(program.WantBackfill(w.World, text, overwrite(0, 5), 0, 0), warning)
 		w.DeleteBefore("t1", 1)
 		w.WantLog(program.MustBackfill(w.World, text, overwrite(0, 5)), warning)
 	})
@@ -29,6 +29,7 @@ func TestBackfillWarnsOfWhatItMayHaveMissed(t *testing.T) {
 		w.putDated(0.5, "1")
 		w.putDated(1.5, "1")
 		w.runLive(text)
+		w.putText(0, 2, `{"id":"a","at":"2026-04-01T00:50:00Z","x":1}`)
 		w.putText(0, 3, `{"id":"late","at":"2026-04-01T00:40:00Z","x":1}`)
 		request := overwrite(0, 1)
 		request.Lateness = 2 * time.Hour

@@ -33,6 +33,10 @@ type sinkContents struct {
 	// valueHashes has the hashes of the results in inSink that a backfill of this spec has written. It is empty unless the
 	// run compares values (values.go).
 	valueHashes map[resultID]uint64
+	// recordHashes has the hashes of the records in inSink that stay if the run would write the same ones, and storedResults
+	// has the number of results in each window. They are empty unless the run compares values too (identical.go).
+	recordHashes  map[resultID]uint64
+	storedResults map[totalsKey]int
 	// excuses has the results in inSink that may be right even if this run does not yield them (leftovers.go). It is
 	// empty unless the run replaces results in the sinks, and settle.go adds to it.
 	excuses map[resultID]decision.Reason
@@ -125,6 +129,8 @@ func newSinkReader(out *outputs, facts *scanFacts, withdrawn *cluster.Withdrawal
 			ids:              out.ids,
 			formers:          formerResults{byID: map[resultID]formerResult{}, presentShards: map[string]bool{}},
 			valueHashes:      map[resultID]uint64{},
+			recordHashes:     map[resultID]uint64{},
+			storedResults:    map[totalsKey]int{},
 			excuses:          map[resultID]decision.Reason{},
 			conflicts:        newConflicts(out.ids),
 			ranked:           map[resultID]int{},
@@ -213,6 +219,16 @@ func (s *sinkReader) noteVersion(ctx context.Context, r *kgo.Record, windowEnd i
 	}
 	if previous.warnings.Has(stream.FutureRecords) {
 		c.hadFutureRecords[window]--
+	}
+	if s.out.comparison != nil {
+		if !isKnown {
+			c.storedResults[window]++
+		}
+		if !last.mayStay(isKnown) {
+			delete(c.recordHashes, id)
+		} else if isLast {
+			c.recordHashes[id] = hashOfRecord(r)
+		}
 	}
 	if !isLast {
 		return

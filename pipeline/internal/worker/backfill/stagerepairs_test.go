@@ -125,6 +125,7 @@ func TestSecondStageAfterARename(t *testing.T) {
 		w.PutOne("t2", world.OnApril(1, 0))
 		program.MustRun(w, byID)
 		program.MustRun(w, other)
+		w.PutOne("t1", world.OnApril(1, 0))
 		backfillStages(w, overwriting, byID, daysOfOut)
 		w.WantWarnings("days", "1: 2 windows-uncertain")
 	}))

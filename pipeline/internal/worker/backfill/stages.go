@@ -44,6 +44,11 @@ type input struct {
 	isHandedOver bool // the backfill of its stage has found it to be a leftover (stageleftovers.go)
 }
 
+// isRewrite reports whether a run that replaces the results of a window has written the input.
+func (in *input) isRewrite() bool {
+	return in.label == stream.RewritesWindow || in.label == stream.RewritesChanges
+}
+
 func (in *input) inShard() cluster.ShardVersion {
 	return cluster.ShardVersion{Version: in.version, Shard: in.window.shard}
 }
@@ -173,7 +178,7 @@ func (s *inputReader) inputOf(r *kgo.Record) input {
 		id:           compactID(fullID),
 		keyHash:      maphash.Bytes(idSeed, r.Key),
 		version:      cluster.VersionOf(r, s.partitionCounts[r.Topic]),
-		label:        records.RewriteOf(r),
+		label:        labelOf(r),
 		isTombstone:  records.IsWithdrawal(r),
 		isHandedOver: s.handover.hasLeftover(r),
 	}

@@ -1,5 +1,7 @@
 package backfill
 
+import "github.com/aggrun/aggrun/pipeline/internal/core/stream"
+
 // This file adds up the counts of the stored results of each window, so that --overwrite does not replace a good window
 // with a worse one (package decision).
 //
@@ -16,6 +18,8 @@ type windowTotals map[totalsKey]windowTotal
 type windowTotal struct {
 	all        int64 // in all results of the window
 	ofThisSpec int64 // in those that a backfill or a revision run has computed with the spec of this run
+	// hasNoLeftovers says that a backfill with that spec has yielded all results of the window, and has left some alone.
+	hasNoLeftovers bool
 }
 
 // replace notes that a result of a window has a new last version. previous is zero if it had none. specVersion is
@@ -28,6 +32,7 @@ func (totals windowTotals) replace(specVersion uint32, window totalsKey, previou
 	}
 	if next.SpecVersion == specVersion {
 		total.ofThisSpec += next.Count
+		total.hasNoLeftovers = total.hasNoLeftovers || next.label == stream.RewritesChanges
 	}
 	totals[window] = total
 }
@@ -39,7 +44,7 @@ func (totals windowTotals) replace(specVersion uint32, window totalsKey, previou
 // the others stay valid. So does --only-missing in a window with the same basis.
 func existingTotal(inSink, inUpdates windowTotal, hasSameBasis bool) int64 {
 	isOfSeveralSpecs := 0 < inSink.ofThisSpec && inSink.ofThisSpec < inSink.all
-	if isOfSeveralSpecs && !hasSameBasis {
+	if isOfSeveralSpecs && !hasSameBasis && !inSink.hasNoLeftovers {
 		return max(inSink.ofThisSpec, inUpdates.ofThisSpec)
 	}
 	return max(inSink.all, inUpdates.all)

@@ -91,7 +91,7 @@ func TestBackfillRevisesWhatDiffers(t *testing.T) {
 			}
 		}
 		w.WantVersions("meter-hours-updates", "final a 1", "final b 2", "revised b 6", "revised c 8")
-		w.WantVersions("meter-hours", "a 1", "b 2", "a 1", "b 6", "c 8")
+		w.WantVersions("meter-hours", "a 1", "b 2", "b 6", "c 8")
 	})
 }
 

@@ -2,6 +2,9 @@ package backfill
 
 import (
 	"context"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/resultvalues"
 	"github.com/aggrun/aggrun/pipeline/internal/core/decision"
@@ -25,8 +28,14 @@ type valueComparison struct {
 	encoded records.Outgoing
 }
 
-// decideByValues is judge.decide for a run that may compare values. It decides once by the headers, compares the values
-// of the versions that seem current by these, and decides again if any of them differ.
+// compared says what the comparisons of one commit have found out about the stored versions.
+type compared struct {
+	hasOtherValues map[resultID]bool // in either topic
+	isIdentical    map[resultID]bool // in the sink (identical.go)
+}
+
+// decideByValues is judge.decide for a run that may compare values. It decides once by the headers, compares the versions
+// that may differ although they seem current, or be identical although they seem outdated, and decides again if any does.
 func (j *judge) decideByValues(ctx context.Context, commit *engine.Commit) ([]decision.Decision, error) {
 	decisions := j.decide(commit)
 	comparison := j.out.comparison
@@ -34,7 +43,7 @@ func (j *judge) decideByValues(ctx context.Context, commit *engine.Commit) ([]de
 		return decisions, nil
 	}
 
-	var forSinks, forUpdates []stream.Result
+	var forSinks, forUpdates, replacing []stream.Result
 	for i, d := range decisions {
 		if d.Sink.Reason == decision.SeemsCurrent {
 			forSinks = append(forSinks, commit.Results[i])
@@ -42,35 +51,45 @@ func (j *judge) decideByValues(ctx context.Context, commit *engine.Commit) ([]de
 		if d.Updates.Reason == decision.SeemsCurrent { // The commit then has a copy of each result in Updates.
 			forUpdates = append(forUpdates, commit.Updates[i])
 		}
+		if d.Sink.Action == decision.Write && d.WritesOnlyChanges && j.sink.recordHashes[j.ids.sinkID(&commit.Results[i])] != 0 {
+			replacing = append(replacing, commit.Results[i])
+		}
 	}
-	hasOtherValues := map[resultID]bool{}
-	if err := comparison.compare(ctx, forSinks, j.ids.sinkID, j.sink.valueHashes, hasOtherValues); err != nil {
+	found := compared{hasOtherValues: map[resultID]bool{}, isIdentical: map[resultID]bool{}}
+	differsFrom := func(stored map[resultID]uint64) recordTest {
+		return func(id resultID, record *kgo.Record) bool { return comparison.Hash(ctx, record) != stored[id] }
+	}
+	isIdentical := func(id resultID, record *kgo.Record) bool { return hashOfRecord(record) == j.sink.recordHashes[id] }
+	if err := comparison.compare(ctx, forSinks, j.ids.sinkID, differsFrom(j.sink.valueHashes), found.hasOtherValues); err != nil {
 		return nil, err
 	}
-	if err := comparison.compare(ctx, forUpdates, j.ids.updateID, j.versions.valueHashes, hasOtherValues); err != nil {
+	if err := comparison.compare(ctx, forUpdates, j.ids.updateID, differsFrom(j.versions.valueHashes), found.hasOtherValues); err != nil {
 		return nil, err
 	}
-	if len(hasOtherValues) == 0 {
+	if err := comparison.compare(ctx, replacing, j.ids.sinkID, isIdentical, found.isIdentical); err != nil {
+		return nil, err
+	}
+	if len(found.hasOtherValues)+len(found.isIdentical) == 0 {
 		return decisions, nil
 	}
-	return j.decideWith(commit, hasOtherValues), nil
+	return j.decideWith(commit, found), nil
 }
 
-// compare adds the ids of those results to hasOtherValues whose hash is not the stored one.
+// recordTest compares the record of a computed result with the stored version that has its id.
+type recordTest func(resultID, *kgo.Record) bool
+
+// compare encodes some results, and adds the ids of those that pass a test to passed.
 func (c *valueComparison) compare(
-	ctx context.Context,
-	results []stream.Result,
-	idOf func(*stream.Result) resultID,
-	stored map[resultID]uint64,
-	hasOtherValues map[resultID]bool,
+	ctx context.Context, results []stream.Result, idOf func(*stream.Result) resultID, test recordTest, passed map[resultID]bool,
 ) error {
-	if err := c.serde.Encode(ctx, results, &c.encoded); err != nil {
-		return err
-	}
-	for i, record := range c.encoded.All { // There is one record for each result, in the same order.
-		id := idOf(&results[i])
-		if c.Hash(ctx, record) != stored[id] {
-			hasOtherValues[id] = true
+	for part := range slices.Chunk(results, resultsAtOnce) {
+		if err := c.serde.Encode(ctx, part, &c.encoded); err != nil {
+			return err
+		}
+		for i, record := range c.encoded.All { // There is one record for each result, in the same order.
+			if id := idOf(&part[i]); test(id, record) {
+				passed[id] = true
+			}
 		}
 	}
 	return nil

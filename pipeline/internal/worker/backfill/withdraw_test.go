@@ -249,7 +249,7 @@ func TestWithdraw(t *testing.T) {
 		w.PutOne("t1", world.OnApril(1, 9))
 		program.MustRun(w, text)
 		w.PutOne("t1", world.OnApril(1, 2))
-		program.WantBackfill(w, text, withdrawing, 2, 2)
+		program.WantBackfill(w, text, withdrawing, 1, 2)
 		wantStanding(w, "out", "a 0-4", "a 9-9")
 		program.WantBackfill(w, text, withdrawing, 0, 0)
 	}))
@@ -420,6 +420,7 @@ func TestTombstonesSayWhatAnExportNeeds(t *testing.T) {
 		if _, err := kadm.NewClient(w.Client).UpdatePartitions(t.Context(), 7, "out"); err != nil {
 			t.Fatal(err)
 		}
+		w.PutOne("t1", world.OnApril(1, 0))
 		program.WantBackfill(w, world.Grouped("id", "1h", more), overwriting, 1, 0)
 		program.WantBackfill(w, world.Grouped("site", "1h", more), withdrawing, 1, 1)
 		if got := superseded(w, "out"); !slices.Equal(got, []string{"no", records.SupersededPartition}) {
