@@ -18,6 +18,7 @@ type Value struct {
 	source       int    // the index of its source
 	name, rollup string // of its entry in a mapping, or of its rollup
 	lookup       bool   // it is the file, the encoding or the rows of the lookup called name
+	isDated      bool   // it belongs to a lookup that has since
 }
 
 // isDetail reports whether a value belongs to a rollup or lookup whose coming and going another row shows.

@@ -7,8 +7,9 @@ import (
 )
 
 // This file says with which settings a script may run the backfills that an audit prints. A setting is safe if computing a
-// window again under it can only add the records that were missing. A row that has no decision is not, so a new feature
-// cannot do harm because somebody forgot the audit.
+// window again under it can only add the records that were missing, even if more late records arrive, or a lookup table is
+// edited, between the audit and the backfill. A row that has no decision is not safe, so a new feature cannot do harm because
+// somebody forgot the audit.
 
 // safe says that every value of a row is safe.
 func (r row[T]) safe() row[T] { return r.safeIf(func(T) bool { return true }) }
@@ -26,6 +27,11 @@ func allowsAll(r row[spec.Source], p spec.Pipeline) bool {
 	return !slices.ContainsFunc(p.Sources, func(s spec.Source) bool { return !r.allows(s) })
 }
 
+// hasOnlyDatedLookups reports whether each lookup of a source says from when its rows apply.
+func hasOnlyDatedLookups(s spec.Source) bool {
+	return !slices.ContainsFunc(s.Lookups, func(l spec.Lookup) bool { return l.Since == "" })
+}
+
 // UnsafeToRepair returns the settings that a pipeline has, and that are not known to be safe, as in "window.empty: true".
 func UnsafeToRepair(p spec.Pipeline) (settings []string) {
 	for _, r := range table {
@@ -33,7 +39,7 @@ func UnsafeToRepair(p spec.Pipeline) (settings []string) {
 			continue
 		}
 		for _, v := range r.values(p) {
-			if v.Text != "" && !r.isUnset(v) {
+			if v.Text != "" && !r.isUnset(v) && !v.isDated {
 				settings = append(settings, v.Path+": "+v.Text)
 			}
 		}

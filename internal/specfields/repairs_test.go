@@ -1,6 +1,8 @@
 package specfields
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -8,14 +10,24 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-func TestOnlyEmptyWindowsAndSpansAreUnsafe(t *testing.T) {
+func TestWhichSettingsAreUnsafe(t *testing.T) {
 	for _, e := range fieldstest.Edits() {
 		var want []string
+		for i, source := range e.Next.Sources {
+			for _, l := range source.Lookups {
+				if l.Since == "" {
+					want = append(want, cmp.Or(source.Path, fmt.Sprintf("sources[%d]", i))+".lookup."+l.Name+": "+LookupText(l))
+				}
+			}
+		}
 		if e.Next.Window.Empty {
 			want = append(want, "window.empty: true")
 		}
-		if e.Next.Window.Spans != nil {
+		if e.Next.Window.Spans != nil || e.Next.Window.Session > 0 {
 			want = append(want, "window: "+WindowText(e.Next.Window))
+		}
+		if e.Next.Top != nil {
+			want = append(want, "top: "+TopText(e.Next.Top))
 		}
 		if got := UnsafeToRepair(e.Next); !slices.Equal(got, want) {
 			t.Errorf("with %s set, the unsafe settings are %q, want %q. A new row needs safe or safeIf", e.Field, got, want)

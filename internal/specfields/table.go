@@ -74,7 +74,8 @@ var missingRows = []row[spec.Source]{
 
 // lookupRows say what tables add to the rows of a source.
 var lookupRows = []row[spec.Source]{
-	ofLookups("", "Lookups.Name Lookups.Key.Column Lookups.Key.Field Lookups.Since", Records, HashDerive, LookupText).safe(),
+	ofLookups("", "Lookups.Name Lookups.Key.Column Lookups.Key.Field Lookups.Since", Records, HashDerive, LookupText).
+		safeIf(hasOnlyDatedLookups), // An edit after the audit would give past windows today's rows.
 	ofLookups(".file", "Lookups.File", Restart, "", func(l spec.Lookup) string { return l.File }).safe(),
 	ofLookups(".encoding", "Lookups.Encoding", Restart, "", func(l spec.Lookup) string { return l.Encoding }).safe(), // other cells show in the rows
 	ofLookups(" rows", "Lookups.Table", Records, HashTables, rowsText).safe(),
@@ -107,7 +108,8 @@ var windowRows = []row[spec.Pipeline]{
 	one("window.empty", "Window.Empty", Records, HashWindow, func(p spec.Pipeline) string { return fmt.Sprint(p.Window.Empty) }).
 		safeIf(func(p spec.Pipeline) bool { return !p.Window.Empty }), // It continues from groups whose records may have expired.
 	one("window", windowHolds, Records, HashWindow, func(p spec.Pipeline) string { return WindowText(p.Window) }).
-		safeIf(func(p spec.Pipeline) bool { return p.Window.Spans == nil }), // Spans depend on the records of another topic.
+		// Spans depend on the records of another topic, and a record that comes after the audit can join two sessions.
+		safeIf(func(p spec.Pipeline) bool { return p.Window.Spans == nil && p.Window.Session == 0 }),
 	one("window.grace", "Window.Grace", Results, HashGrace, graceText).safe(),
 	one("rollups", "Rollups.Name Rollups.Size Rollups.Unit", Records, HashRollups, rollupsText).safe(),
 }
@@ -123,7 +125,8 @@ var resultRows = []row[spec.Pipeline]{
 	one("operations", "Operations", Records, HashOperations, func(p spec.Pipeline) string { return Sequence(p.Operations) }).safe(),
 	named("aggregates", "Aggregates.Name Aggregates.Text", Records, HashAggregates, func(p spec.Pipeline) []spec.Named { return p.Aggregates }).safe(),
 	one("having", "Having", Results, HashAggregates, func(p spec.Pipeline) string { return p.Having }).safe(),
-	one("top", "Top.N Top.By Top.Per Top.Rank Top.Ties", Results, HashAggregates, func(p spec.Pipeline) string { return TopText(p.Top) }).safe(),
+	one("top", "Top.N Top.By Top.Per Top.Rank Top.Ties", Results, HashAggregates, func(p spec.Pipeline) string { return TopText(p.Top) }).
+		safeIf(func(p spec.Pipeline) bool { return p.Top == nil }), // A record that comes after the audit can make a second winner.
 	one("baseline", "Baseline", Results, HashAggregates, func(p spec.Pipeline) string { return string(cmp.Or(p.Baseline, spec.BaselineFirst)) }).safe(),
 	one("min_sample_size", "MinSample", Results, HashSmallSample, minSampleText).safe(),
 	one("small_sample", "SmallSample", Results, HashSmallSample, func(p spec.Pipeline) string { return string(p.SmallSample) }).safe(),

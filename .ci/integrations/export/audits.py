@@ -501,6 +501,23 @@ def renamed_sink(job: Job, program: str) -> str:
     return "no script adds the days of the old sink to the table again"
 
 
+def renamed_at_noon(job: Job) -> str:
+    """The old sink has given day 1 partial rows, and the new one gives it final rows."""
+    job.pipeline["updates"] = {"every": UPDATES["every"]}
+    tens(job, [0])
+    job.send({"at": day(1) + hour * 3600, "customer": "a", "v": 10} for hour in (3, 9))
+    job.run()
+    job.pipeline["sink"]["topic"] = job.name + "-new-{size}"
+    job.send([*({"at": day(1) + hour * 3600, "customer": "a", "v": 10} for hour in (15, 21)), {"at": day(2) + 9000, "customer": "clock", "v": 0}])
+    job.run()
+    expect_total(job, where(1, "a"), 60, [])
+    second_day = ("--from", table.stamp(day(1)), "--to", table.stamp(day(2)))
+    repair(job, audit(job, ["1 a extra", "1 clock extra"], *second_day))
+    expect_total(job, where(1, "a"), 40, [])
+    audit(job, [], *second_day)
+    return "the partial rows of the old sink are extra, and the printed SQL deletes them"
+
+
 def corrected_row(job: Job, flags: list[str]) -> str:
     tens(job, range(3))
     job.run()
@@ -599,6 +616,7 @@ CASES: dict[str, Callable[[Job], str]] = {
     "audits/dropped-column-cut-sink": partial(dropped_column, is_expired=True),
     "audits/dropped-table": dropped_table,
     "audits/unreadable": unreadable,
+    "audits/renamed-at-noon": renamed_at_noon,
     "audits/script-renamed": partial(renamed_sink, program=AGGRUN),
     "audits/script-renamed-0-8": partial(renamed_sink, program=OLD_0_8),
     "audits/script-corrected": partial(corrected_row, flags=[]),

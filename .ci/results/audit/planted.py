@@ -26,7 +26,7 @@ from plants import FAULTS, Fault
 REPAIRS = ["--overwrite", "--withdraw", "UPDATE", "DELETE"]
 UNVOUCHED = "also audited without vouching for the cut source"
 FOR_SCRIPTS = "late records whose repairs must not need review"
-UNSAFE = {feature: f"backfills of {feature}, which need review" for feature in ("counters", "spans")}
+UNSAFE = {feature: f"backfills of {feature}, which need review" for feature in ("counters", "spans", "sessions", "top", "lookup")}
 AFTER_CUT = oracle.stamp(BEGIN + 5 * HOUR)
 
 
@@ -109,7 +109,7 @@ def check_review(batch: Batch, fault: Fault, report: Report) -> None:
     case = fault.after
     for repair in report.repairs:
         if repair["kind"] == "sql" or backfills_with(case, repair["command"], *UNSAFE):
-            batch.check(case, repair.get("review") is True, f"SQL and the repairs of counters and spans need review, but this is not marked: {repair}")
+            batch.check(case, repair.get("review") is True, f"SQL and the repairs of {list(UNSAFE)} need review, but this is not marked: {repair}")
         elif is_for_scripts(batch, fault):
             batch.check(case, not repair.get("review"), f"only a late record was added, but its repair is marked for review: {repair}")
 

@@ -14,7 +14,8 @@
 //     then read up to these offsets, so that no row is newer than what is known of Kafka.
 //  4. The windows are computed. Each result is compared with Kafka (compare.go), and Kafka's version with the row (rows.go).
 //     verdict.go draws the conclusion.
-//  5. Whatever is left of the stored results may be extra (leftovers.go).
+//  5. Whatever is left of the stored results may be extra (leftovers.go), and so may the rows of a renamed sink
+//     (formersinks.go).
 //
 // periods.go names the windows that cannot be computed, stages.go carries differences to later stages, and trust.go names the
 // inputs that were not checked. risks.go and displaced.go say whether a stored result may be the right one, and needed.go

@@ -95,7 +95,8 @@ func (c chains) whyUnsafe(plan *planner.Plan) string {
 	}
 	if names := planner.UnsafeToRepair(planner.Open(plan)); len(names) > 0 {
 		reason = "Pipeline " + plan.Spec.Name + " has " + words.List(names, 5) + ", which " + words.Choose(len(names), "is", "are") +
-			" not known to be safe to compute again. Such results can depend on records outside their windows, which may have expired."
+			" not known to be safe to compute again. Such results can depend on records outside their windows, which may have " +
+			"expired, or be spoilt by a late record or an edit of a lookup table that comes after this audit."
 	}
 	c.unsafe[plan] = reason
 	return reason

@@ -138,10 +138,11 @@ func TestAuditOfChains(t *testing.T) {
 			s.runScript(fourDays)
 			s.wantSum(264+2*364+264+2*364, "all-updates")
 		},
-		"the sessions declare the spans of another stage": func(s *auditStage) {
+		"the results declare the spans of another stage": func(s *auditStage) {
 			s.addDays(9, 12)
 			s.others = spansOfSessions
-			s.deploy(declaringSessions...)
+			s.set(declaringSessions...)
+			s.deploy("window: 6h") // Sessions would need a review for their own sake.
 			s.add(2, "a")
 			s.wantOnlyReviews(fourDays+" --only MY-p", "MY-sp", notPlain)
 		},

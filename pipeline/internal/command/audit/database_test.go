@@ -31,6 +31,7 @@ type database struct {
 	types map[string]string // of the columns for groups and results; nil if the table does not exist
 	rows  []*tableRow
 	next  map[stream.Partition]int64
+	sinks []string // those that have offsets
 
 	hasRowSecurity, deniesRows bool
 	// beforeOffsets is called each time that the offsets are asked for. It may be nil.
@@ -77,6 +78,7 @@ func (db *database) copy(topic string) {
 	_, plans := s.Load(s.path(), "MY-p")
 	sink := s.Prefix + strings.TrimSuffix(topic, "-updates")
 	target := &table.Target{Sink: sink, Plan: plans[0].SizeOf(sink)}
+	db.sinks = append(db.sinks, sink)
 	for _, r := range s.Records(s.Prefix + topic) {
 		db.next[stream.Partition{Topic: r.Topic, ID: r.Partition}] = r.Offset + 1
 		if r.Value == nil {
@@ -194,6 +196,11 @@ func (db *database) answer(statement string, params [][]byte) (types []uint32, r
 		return []uint32{text, oid, oid, boolean, boolean, text}, [][]any{{"public", id, id, false, db.hasRowSecurity, "shape"}}
 	case has("pg_catalog.pg_attribute"):
 		return []uint32{text, text, text, boolean}, db.columns()
+	case has("DISTINCT sink"):
+		for _, sink := range slices.Compact(slices.Sorted(slices.Values(db.sinks))) {
+			rows = append(rows, []any{sink})
+		}
+		return []uint32{text}, rows
 	case has("next_offset"):
 		return []uint32{text, pgtype.Int4OID, pgtype.Int8OID, pgtype.TextArrayOID}, db.offsets(string(params[1]))
 	case has(" BETWEEN "):

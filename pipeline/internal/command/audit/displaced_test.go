@@ -22,9 +22,9 @@ func twoShards(s *auditStage) func(partition int32, group string, x int, times .
 }
 
 // A late record can displace a stored result: a session grows or joins another, or a result leaves top. A script must not write
-// the new result while the old one stays.
+// the new result while the old one stays, so all these repairs need a review.
 func TestAuditOfDisplacedResults(t *testing.T) {
-	const top, staysBeside = "top: {n: 1, by: total}", "would stay beside"
+	const top, hasTop, hasSessions = "top: {n: 1, by: total}", "has top: ", "has window: session"
 	// The times are minutes after the start of 7 December. The stored session lies outside the range, and has to be withdrawn.
 	growsAcrossBound := func(first, last, late time.Duration, flags string) func(*auditStage) {
 		return func(s *auditStage) {
@@ -48,12 +48,12 @@ func TestAuditOfDisplacedResults(t *testing.T) {
 			}
 			s.deploy(append(lines, auditedSource(`where: 'g == "c" || g == "d" || x == 100'`), "window: {session: 50m}", firstSink)...)
 			s.Produce(s.event(morning.Add(40*time.Minute), "c", 7), s.event(morning.Add(150*time.Minute), "d", 50))
-			s.wantOnlyReviews(flags, "is still open")
+			s.wantOnlyReviews(flags, hasSessions)
 
 			s.Produce(s.event(morning.Add(420*time.Minute), "c", 20))
 			s.addDays(12, 15)
 			s.deploy()
-			s.runUnmarked(flags)
+			s.runRepairs(s.wantOnlyReviews(flags, hasSessions))
 			s.wantSum(30+(17+7+20)+50+100, "first")
 		}
 	}
@@ -72,7 +72,7 @@ func TestAuditOfDisplacedResults(t *testing.T) {
 			send(0, "c", 7, morning.Add(40*time.Minute))
 			s.runUnmarked("")
 			s.wantSum(4*10+5, "first")
-			s.wantOnlyReviews("", staysBeside)
+			s.wantOnlyReviews("", hasSessions)
 		},
 		"a session grows from one that cannot be withdrawn": func(s *auditStage) {
 			morning := december(7, 10)
@@ -85,7 +85,7 @@ func TestAuditOfDisplacedResults(t *testing.T) {
 			s.Produce(s.event(morning.Add(40*time.Minute), "c", 7))
 			s.runUnmarked("")
 			s.wantSum(20+100, "in-out")
-			s.wantOnlyReviews("", staysBeside)
+			s.wantOnlyReviews("", hasSessions)
 		},
 		"an open session grows":                      growsWhileOpen(""),
 		"an open session grows within a typed range": growsWhileOpen("--from 2025-12-07 --to 2025-12-08"),
@@ -95,49 +95,22 @@ func TestAuditOfDisplacedResults(t *testing.T) {
 			s.Produce(s.event(december(7, 15), "d", 1), s.event(december(7, 15).Add(20*time.Minute), "d", 1))
 			s.deploy(auditedSource(`where: 'g == "c" || g == "d"'`), "window: {session: 50m}", firstSink)
 			s.Produce(s.event(december(7, 10).Add(20*time.Minute), "c", 7))
-			s.runUnmarked("")
+			s.runRepairs(s.wantOnlyReviews("", hasSessions))
 			s.wantSum(17+1, "first")
-		},
-		"a shard has yet to read such a session": func(s *auditStage) {
-			send := twoShards(s)
-			send(0, "d", 1, december(6, 0), december(12, 0), december(15, 0))
-			send(1, "c", 1, december(6, 0), december(7, 10))
-			s.deploy()
-			send(1, "c", 1, december(7, 12), december(7, 12).Add(40*time.Minute))
-			send(1, "c", 7, december(7, 11).Add(20*time.Minute))
-			send(0, "d", 50, december(7, 12).Add(30*time.Minute))
-			s.wantOnlyReviews("", "is still open")
-		},
-		"a shard has read such a session within its grace period": func(s *auditStage) {
-			send := twoShards(s)
-			send(0, "d", 1, december(6, 0), december(12, 0), december(15, 0))
-			send(1, "c", 1, december(6, 0), december(7, 12), december(7, 12).Add(40*time.Minute))
-			s.deploy("window: {session: 50m, max: 1h, grace: 1d}")
-			send(0, "d", 50, december(7, 12).Add(30*time.Minute))
-			s.wantOnlyReviews("", "is still open")
-		},
-		"the open session of a quiet shard is too early to matter": func(s *auditStage) {
-			send := twoShards(s)
-			send(0, "d", 1, december(1, 0), december(12, 0), december(15, 0))
-			send(1, "c", 1, december(1, 0), december(2, 0), december(2, 0).Add(20*time.Minute))
-			s.deploy("window: {session: 50m, max: 2h}")
-			send(0, "d", 50, december(7, 12))
-			s.runUnmarked("")
-			s.wantSum(2+50+1, "first")
 		},
 		"only the sink of a rollup is compacted": func(s *auditStage) {
 			s.addDays(9)
 			s.deploy(top, "rollups: [2d]")
 			s.Configure(s.Prefix+"2d", "cleanup.policy", "compact")
 			s.Produce(s.event(december(2, 12), "a", 300))
-			s.wantOnlyReviews(fourDays, staysBeside)
+			s.wantOnlyReviews(fourDays, hasTop)
 		},
 		"a later stage cannot withdraw its winner": func(s *auditStage) {
 			s.others = with(stageOf("all", "1h", "1d"), "group_by: g, "+top)
 			s.deploy("window: 1h")
 			s.Configure(s.Prefix+"all", "cleanup.policy", "compact")
 			s.Produce(s.event(december(2, 12), "a", 1000))
-			s.says(fails, fourDays, staysBeside, needsReview)
+			s.says(fails, fourDays, hasTop, needsReview)
 			s.runUnmarked(fourDays)
 			s.wantSum(4*240, "all")
 		},

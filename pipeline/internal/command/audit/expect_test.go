@@ -225,7 +225,13 @@ func (s *auditStage) repair(report auditReport, equal int, want ...string) {
 // runUnmarked runs the repairs that need no review, as the guide's script does.
 func (s *auditStage) runUnmarked(flags string) {
 	s.T.Helper()
-	for _, repair := range s.ask(fails, flags).Summary.Repairs {
+	s.runUnmarkedOf(s.ask(fails, flags))
+}
+
+// runUnmarkedOf is runUnmarked for an earlier audit.
+func (s *auditStage) runUnmarkedOf(report auditReport) {
+	s.T.Helper()
+	for _, repair := range report.Summary.Repairs {
 		if !repair.Review {
 			s.runRepair(repair)
 		}

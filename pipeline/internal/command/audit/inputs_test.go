@@ -336,7 +336,13 @@ func (s *auditStage) wantBackfillsOfBoth(flags string, isSecondForReview bool) {
 	s.T.Helper()
 	report := s.ask(fails, flags)
 	repairs := report.Summary.Repairs
-	if len(repairs) != 2 || repairs[0].Review || repairs[1].Review != isSecondForReview || strings.Contains(report.text, notPlain) != isSecondForReview {
+	// Sessions need a review for their own sake, which is then the reason that the audit gives.
+	firstHasSessions := strings.Contains(s.settings["window"], "session")
+	reason := notPlain
+	if strings.Contains(s.others, "session") {
+		reason = "has window: session"
+	}
+	if len(repairs) != 2 || repairs[0].Review != firstHasSessions || repairs[1].Review != isSecondForReview || strings.Contains(report.text, reason) != isSecondForReview {
 		s.T.Errorf("both stages need a backfill, and a review of the second is %t:\n%s", isSecondForReview, report.text)
 	}
 }

@@ -30,7 +30,12 @@ func (s *size) judgeLeftovers(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			if err := s.judgeLeftoverRow(ctx, found); err != nil {
+			if t.isFormerSink(found.Sink) {
+				err = s.judgeFormerRow(ctx, t, found)
+			} else {
+				err = s.judgeLeftoverRow(ctx, found)
+			}
+			if err != nil {
 				return err
 			}
 		}
@@ -47,10 +52,6 @@ func (s *size) judgeLeftover(ctx context.Context, v published.Versions) (err err
 		key, _ := c.sink.rowOf(anyVersion)
 		if c.row, err = s.tables.take(c.sink.table, key); err != nil {
 			return err
-		}
-		if c.row == nil && c.stored != nil {
-			c.row = c.sink.unexplainedRows[key]
-			delete(c.sink.unexplainedRows, key)
 		}
 	}
 	isCovered, _ := s.dry.Covers(c.Result)
@@ -106,12 +107,10 @@ func (s *size) concludeOfLeftover(c *comparison) conclusion {
 
 // judgeLeftoverRow judges a row of which Kafka has no version.
 func (s *size) judgeLeftoverRow(ctx context.Context, found *row) error {
-	c := &comparison{sink: s.sinks[string(found.Sink)], row: found}
+	c := s.rowAlone(string(found.Sink), found)
 	if c.sink.hidden != nil {
 		return nil
 	}
-	gap := int64(s.plan.Spec.Window.Session)
-	c.Result = &stream.Result{Sink: string(found.Sink), Start: found.Start, End: found.End, After: gap, Warnings: found.warnings}
 
 	// A row does not say which shard it is from. That matters if it may be of a window that is open in its shard, or if it
 	// may be the last copy of a result whose records are gone.
@@ -134,11 +133,23 @@ func (s *size) judgeLeftoverRow(ctx context.Context, found *row) error {
 	return s.recordExtraRow(ctx, c)
 }
 
+// rowAlone returns the comparison of a row that has no result, as one of a sink.
+func (s *size) rowAlone(sink string, found *row) *comparison {
+	c := &comparison{sink: s.sinks[sink], row: found}
+	gap := int64(s.plan.Spec.Window.Session)
+	c.Result = &stream.Result{Sink: sink, Start: found.Start, End: found.End, After: gap, Warnings: found.warnings}
+	return c
+}
+
 func (s *size) recordExtraRow(ctx context.Context, c *comparison) error {
-	c.sink.table.wrongRows++
-	c.sink.table.toDelete = append(c.sink.table.toDelete, c.row.Key)
-	if c.row.hasStatus(stream.Partial) {
-		return s.record(ctx, c, conclusion{verdict: auditapi.Extra, reason: reasonPartial})
+	t := c.sink.table
+	t.wrongRows++
+	t.toDelete = append(t.toDelete, c.row.Key)
+	found := conclusion{verdict: auditapi.Extra}
+	if t.isFormerSink(c.row.Sink) {
+		found.reason = "The row is from the sink " + string(c.row.Sink) + ", which the pipeline no longer has, so nothing replaces it."
+	} else if c.row.hasStatus(stream.Partial) {
+		found.reason = reasonPartial
 	}
-	return s.record(ctx, c, conclusion{verdict: auditapi.Extra})
+	return s.record(ctx, c, found)
 }

@@ -137,9 +137,6 @@ func (s *size) checkWithdrawal(ctx context.Context) error {
 	}
 	for _, k := range s.sinks {
 		k.needed.cannotWithdraw = true
-		if displaces(s.plan) { // The command also lacks --withdraw for the other sizes, and for what corrected inputs displace.
-			k.needed.addRisk(keepsDisplaced, s.times, "")
-		}
 	}
 	return nil
 }

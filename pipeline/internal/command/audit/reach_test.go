@@ -37,7 +37,7 @@ func TestAuditOfWhatABackfillWrites(t *testing.T) {
 		"top has another winner": func(s *auditStage) {
 			s.deploy("top: {n: 1, by: total}")
 			s.Produce(s.event(december(2, 12), "a", 1000))
-			s.repair(s.advises("", "2-3", "--withdraw"), 4)
+			s.repair(s.advises("", "2-3 review", "--withdraw"), 4)
 		},
 		"having leaves out a result with more records": func(s *auditStage) {
 			s.deploy("having: total < 100")

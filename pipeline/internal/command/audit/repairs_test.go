@@ -182,7 +182,7 @@ func TestAuditAfterAnEdit(t *testing.T) {
 		},
 		"a table is edited": func(s *auditStage) {
 			s.meters.sites = map[string]string{"a": "A", "b": "B"}
-			s.deploy(auditedSource("lookup: {meter: {file: meters.csv, key: {device: g}}}"), "group_by: meter.site")
+			s.deploy(auditedSource("lookup: {meter: "+datedMeters+"}"), "group_by: meter.site")
 			s.meters.remark = "which the spec does not read"
 			s.deploy()
 			s.add(2, "a")

@@ -23,7 +23,7 @@ import (
 // backfill is safe. If the field has been renamed, and only the late record has the new name, the source yields 7, and the
 // higher count proves nothing. If no record has the new name, it yields null, which is visibly worse.
 //
-// A backfill writes all groups of its windows, so the equal results are assessed too.
+// A backfill can write all groups of its windows, so the equal results are assessed too.
 
 // risk is a reason why a stored result may be better than the computed one.
 type risk int
@@ -41,8 +41,7 @@ const (
 	changedSpec
 	keepsCount
 	lowersCount
-	keepsDisplaced
-	hasOpenSession
+	writesCompacted
 	addsWarning
 	addsEstimate
 	clearsPartial
@@ -87,10 +86,8 @@ var risks = [riskCount]struct {
 	keepsCount: {text: "Some results would change although they may have the same number of records as before. " +
 		"An earlier release of aggrun may have computed them under other defaults, which its changelog lists."},
 	lowersCount: {text: "Some results would be withdrawn, or have fewer records."},
-	keepsDisplaced: {text: "Any stored result that the source no longer yields would stay beside the one that takes its place. " +
-		"If it is a session, its records may count twice."},
-	hasOpenSession: {text: "A session that may reach into this period is still open. If it closes first, the backfill may write " +
-		"it beside the workers' version. Audit again once it has closed."},
+	writesCompacted: {text: "The topic {} is compacted, and all windows of a group have the same key. Kafka would keep the repaired " +
+		"window as the last one of its group, and delete the later windows."},
 	addsWarning:   {text: "Some results would get a warning."},
 	addsEstimate:  {text: "The source has lost records, so some results would get a warning. " + backfill.CompleteFromAdvice},
 	clearsPartial: {text: "Some results would lose the warning windows-partial, even if the source still lacks their records."},
@@ -154,15 +151,13 @@ func (s *size) assess(c *comparison, reported *auditapi.Result) {
 	}
 }
 
-// assessRow notes if the row of a result is not what the export has written. A backfill replaces the rows of all groups.
+// assessRow notes if the row of a result is not what the export has written. A backfill can replace the rows of all groups.
 func (s *size) assessRow(c *comparison) {
 	t := c.sink.table
 	isSame := (c.row == nil) == (c.stored == nil) && len(c.inTable) == 0
-	switch {
-	case t == nil || isSame || t.isBehind(c.versions):
-	case c.stored == nil && c.Record != nil:
-		c.sink.unexplainedRows[c.row.Key] = c.row
-	default:
+	// A session keeps its row if a late record moves only its start. The new session then has the row of the stored one.
+	mayHaveMoved := s.plan.Spec.Window.Kind() == spec.KindSessions && (c.stored == nil || c.row == nil)
+	if t != nil && !isSame && !mayHaveMoved && !t.isBehind(c.versions) {
 		s.addRisk(c.Result, hasOtherRow, t.Table.Name.String())
 	}
 }
@@ -178,13 +173,12 @@ func (s *size) assessOrigin(c *comparison) {
 	hasOtherRevision := isRevised && s.dry.MayHaveChanged(c.Result, revision)
 	isAbsent := inSink == nil && !hasOtherRevision
 	hasChanged := hasOtherRevision || s.dry.MayHaveChanged(c.Result, inSink) || isAbsent && s.kafka.BeginsAfter(c.Result)
-	sharesWindow := s.plan.Spec.Window.Kind() != spec.KindSessions
 	switch {
-	case hasChanged && sharesWindow && (isAbsent || c.isEqualInKafka()):
+	case hasChanged && (isAbsent || c.isEqualInKafka()):
 		c.sink.oldWindows[boundsOf(c.Result)] = true
 	case hasChanged:
 		s.addRisk(c.Result, changedSpec, "")
-	case sharesWindow && published.IsRewrite(inSink):
+	case published.IsRewrite(inSink):
 		c.sink.renewedWindows[boundsOf(c.Result)] = true
 	}
 }
@@ -294,8 +288,8 @@ func (s *size) assessRun() {
 				s.addRisk(&stream.Result{Sink: k.target.Sink, Start: window.From, End: window.To}, changedSpec, "")
 			}
 		}
-		for _, r := range k.unexplainedRows {
-			s.addRisk(&stream.Result{Sink: k.target.Sink, Start: r.Start, End: r.End}, hasOtherRow, k.table.Table.Name.String())
+		if topic := s.dry.CompactedTopicOf(k.target.Sink); topic != "" {
+			k.needed.addRisk(writesCompacted, s.times, topic)
 		}
 		s.assessDoubts(k.needed, doubts)
 		if s.plan.Spec.Export.Enabled() && (k.table == nil || k.table.Table.OID == 0) {

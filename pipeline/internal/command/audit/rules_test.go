@@ -499,25 +499,3 @@ func TestPlainLinks(t *testing.T) {
 	f(false, planOf(t, "first", "in", "window: 5h"), daily)
 	f(false, hourly, planOf(t, "second", "first, time: window_end", "window: 1d"))
 }
-
-func TestRecordsOfDisplacedSessions(t *testing.T) {
-	const milli = int64(time.Millisecond) // Stored bounds are rounded to this.
-	f := func(start, end, count int64, shard string, want ...int64) {
-		t.Helper()
-		s := sizeOf(t, "{session: 1h}", hours(0, 24))
-		extras := []*extraResult{
-			{Result: &stream.Result{Start: hour(2), End: hour(3), Shard: "in/0"}, unfound: 4},
-			{Result: &stream.Result{Start: hour(5), End: hour(6), Shard: "in/0"}, unfound: 3},
-		}
-		s.displaced[keyInSink{}] = extras
-		s.findDisplacedIn(&stream.Result{Start: start, End: end, Count: count, Shard: shard})
-		if got := []int64{extras[0].unfound, extras[1].unfound}; !slices.Equal(got, want) {
-			t.Errorf("a session from %v to %v leaves %v records unfound, want %v", timeOf(start), timeOf(end), got, want)
-		}
-	}
-	f(hour(2), hour(6), 8, "in/0", 0, 0)
-	f(hour(2), hour(6), 6, "in/0", 0, 1)
-	f(hour(2), hour(6), 8, "in/1", 4, 3)
-	f(hour(3)+milli, hour(5)-milli, 8, "in/0", 0, 0)
-	f(hour(3)+milli+1, hour(5)-milli-1, 8, "in/0", 4, 3)
-}

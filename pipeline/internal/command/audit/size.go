@@ -45,7 +45,7 @@ type size struct {
 	expired, onlyInTable, foreign int64
 	expiredThrough                int64 // the end of the last window that expired counts
 
-	displaced map[keyInSink][]*extraResult
+	displaced map[stream.ResultID][]*extraResult // one from each shard
 	// warnedResults has the windows of the results that have been found with each warning.
 	warnedResults warned.Ranges
 
@@ -75,15 +75,12 @@ type sink struct {
 	hasOpenResults bool
 	needsRewind    bool
 	missingRows    []table.Key
-	// unexplainedRows have the key of a result that Kafka lacks. One may yet turn out to be that of a leftover, because a session
-	// keeps its row if a late record moves only its start.
-	unexplainedRows map[table.Key]*row
 }
 
 func (a *audit) newSize(plan *planner.Plan) *size {
 	s := &size{
 		audit:     a,
-		displaced: map[keyInSink][]*extraResult{},
+		displaced: map[stream.ResultID][]*extraResult{},
 		scope:     a.scopes[plan],
 		plan:      planner.Open(plan),
 		report:    describe(plan),
@@ -166,7 +163,6 @@ func (s *size) locate(ctx context.Context) (err error) {
 		k := &sink{target: table.Targets(s.plan.Plan, shared[0].Name, output)[0]}
 		k.asInput = &asInput{wrongWindows: map[engine.Gap]bool{}, computableFrom: warned.Farthest, lastEstimatedStart: stream.None}
 		k.needed = s.backfillOf(s.plan.Plan, shared[0].Name)
-		k.unexplainedRows = map[table.Key]*row{}
 		k.oldWindows = map[engine.Gap]bool{}
 		k.renewedWindows = map[engine.Gap]bool{}
 		k.counts.Sink = k.target.Sink

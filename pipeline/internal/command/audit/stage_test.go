@@ -44,6 +44,9 @@ type meterTable struct {
 	remark string            // in a column that no spec uses
 }
 
+// datedMeters looks a device up in that table by the time of its record.
+const datedMeters = "{file: meters.csv, key: {device: g}, since: since}"
+
 // fourDays are the flags for the days that can close.
 const fourDays = "--from 2025-12-01 --to 2025-12-05"
 
@@ -86,9 +89,9 @@ func (s *auditStage) path() string {
 	if !s.hasDefaultGrace {
 		text = withShortGrace(text)
 	}
-	rows := "device,site,factor,remark\n"
+	rows := "device,since,site,factor,remark\n"
 	for _, device := range slices.Sorted(maps.Keys(s.meters.sites)) {
-		rows += fmt.Sprintf("%s,%s,1,%s\n", device, s.meters.sites[device], s.meters.remark)
+		rows += fmt.Sprintf("%s,,%s,1,%s\n", device, s.meters.sites[device], s.meters.remark)
 	}
 	if s.paths[text+rows] == "" {
 		path := s.Spec(text)

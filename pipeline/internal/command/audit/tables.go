@@ -37,8 +37,10 @@ type storedTable struct {
 	exported *postgres.Exported
 	types    []postgres.ColumnType         // by exported.Columns
 	rows     map[packedKey]published.Place // those that no result has claimed yet
-	firstEnd int64                         // of the earliest row, if there is any
+	firstEnd int64                         // of the earliest row of Sinks, or None
 	columnOf map[string]int                // the results of column
+	// claimed has the rows that computed results have claimed. It stays empty unless there are FormerSinks.
+	claimed map[groupInWindow]bool
 
 	wrongRows         int64 // those that SQL has to delete, replace or bring back
 	toDelete          []table.Key
@@ -121,8 +123,11 @@ func (s *size) selectTables(ctx context.Context) (err error) {
 			if err := cmp.Or(err, existing.Check()); err != nil {
 				return err
 			}
-			t = &storedTable{rows: map[packedKey]published.Place{}, columnOf: map[string]int{}}
+			t = &storedTable{rows: map[packedKey]published.Place{}, firstEnd: stream.None, columnOf: map[string]int{}, claimed: map[groupInWindow]bool{}}
 			t.Selection = postgres.Selection{Table: existing, Group: groupname.OfExport(s.source.Known.Group), From: period.From, To: period.To}
+			if err := s.findFormerSinks(ctx, t); err != nil {
+				return err
+			}
 			byName[k.target.Name] = t
 			s.tables.all = append(s.tables.all, t)
 		}
@@ -187,10 +192,11 @@ func (all *tables) read(ctx context.Context, t *storedTable) (err error) {
 		for _, v := range r.Values {
 			it.PutBytes(v)
 		}
-		before := len(t.rows)
-		if before == 0 || r.End < t.firstEnd {
+		isFirst := t.firstEnd == stream.None || r.End < t.firstEnd
+		if isFirst && !t.isFormerSink(r.Sink) {
 			t.firstEnd = r.End
 		}
+		before := len(t.rows)
 		t.rows[pack(r.Key)], err = all.spool.Add(it)
 		if len(t.rows) == before {
 			return fmt.Errorf("the table %s has lost its primary key, and has a row twice in the window that ends at %s",

@@ -108,7 +108,7 @@ func TestAuditOfRows(t *testing.T) {
 			s.deploy(auditedSource(`where: 'g == "c" || x == 100'`), "window: {session: 50m}", firstSink)
 			s.exported("first")
 			s.Produce(s.event(december(7, 10).Add(-20*time.Minute), "c", 7))
-			s.wantNoPhrase(s.says(fails, "", "c missing 17/-", "c extra -/10", needsNone), needsReview)
+			s.wantNoPhrase(s.says(fails, "", "c missing 17/-", "c extra -/10", needsReview), "Some rows of the table")
 		},
 		"a column is dropped": onTable(func(s *auditStage, db *database) {
 			delete(db.types, "total")
@@ -196,6 +196,45 @@ func TestAuditOfRows(t *testing.T) {
 			db.insert(2, "z", "final")
 			s.finds(fails, "", 4, "1d 2 a missing 24/-", "1d 2 b missing 240/-", "1d 2 z extra -/-")
 		}, "start: 2025-12-03T00:00:00Z"),
+	})
+}
+
+// The export has written these rows from the sink MY-old, which the pipeline no longer has.
+func TestAuditOfRowsFromAFormerSink(t *testing.T) {
+	const secondDay = "--from 2025-12-02 --to 2025-12-03"
+	insertOld := func(db *database, day int, group, status string) *tableRow {
+		row := db.insert(day, group, status)
+		row.sink = db.s.Prefix + "old"
+		db.sinks = append(db.sinks, row.sink)
+		return row
+	}
+	playAudits(t, map[string]func(*auditStage){
+		"the sink was renamed while a window was open": onTable(func(s *auditStage, db *database) {
+			db.insert(2, "b", "partial").sink = "of another pipeline"
+			stale := insertOld(db, 2, "a", "partial")
+			report := s.wantSQL(s.finds(fails, secondDay, 2, "1d 2 a extra -/-"), deletionOf(stale))
+			s.wantPhrases(report, "from the sink MY-old")
+			s.finds(passes, "--from 2025-12-03", 4)
+			db.delete(stale)
+			s.finds(passes, secondDay, 2)
+		}),
+		"a backfill has filled the new sink": onTable(func(s *auditStage, db *database) {
+			insertOld(db, 2, "z", "final") // The new sink has no row in its place.
+			twin := insertOld(db, 2, "a", "final")
+			s.wantSQL(s.finds(fails, "", 8, "1d 2 a extra -/-"), deletionOf(twin))
+		}),
+		"the new sink begins later": onTable(func(s *auditStage, db *database) {
+			insertOld(db, 2, "a", "final")
+			s.finds(passes, "", 4)
+		}, "start: 2025-12-03T00:00:00Z"),
+		"each size reports its own rows": func(s *auditStage) {
+			s.deploy("rollups: [2d]")
+			db := s.exported("1d", "2d")
+			ofDay := insertOld(db, 3, "a", "partial")
+			ofRollup := insertOld(db, 3, "b", "partial")
+			ofRollup.start = december(2, 0)
+			s.wantSQL(s.finds(fails, "", 12, "1d 3 a extra -/-", "2d 2 b extra -/-"), deletionOf(ofDay), deletionOf(ofRollup))
+		},
 	})
 }
 

@@ -113,7 +113,7 @@ func (s *size) leaveOutSkipped(context.Context) error {
 	firstCloses := maps.Clone(s.kafka.FirstCloses)
 	for _, t := range s.tables.all {
 		for _, name := range t.Sinks {
-			if first, hasResults := firstCloses[name]; len(t.rows) > 0 && (!hasResults || t.firstEnd < first) {
+			if first, hasResults := firstCloses[name]; t.firstEnd != stream.None && (!hasResults || t.firstEnd < first) {
 				firstCloses[name] = t.firstEnd
 			}
 		}

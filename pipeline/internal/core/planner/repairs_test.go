@@ -11,7 +11,8 @@ import (
 func TestUnsafeToRepair(t *testing.T) {
 	for settings, want := range map[string][]string{
 		"window: 1h, operations: [sum, p99], aggregates: {n: count(), s: window_size(), l: 'collect_set(x, 3)'}": nil,
-		"window: {session: 1h}, aggregates: {total: sum(x)}, having: total > 1":                                  nil,
+		"window: 1h, aggregates: {total: sum(x)}, having: total > 1":                                             nil,
+		"window: 1h, group_by: g, aggregates: {total: sum(x)}, top: {n: 1, by: total}":                           {"top: 1 by total"},
 		"window: {size: 1h, empty: true}, aggregates: {n: count()}":                                              {"window.empty: true"},
 		"window: 1h, operations: [mean, rate], aggregates: {a: rate(x) + delta(y)}":                              {"rate", "delta"},
 		"window: {session: 1h}, aggregates: {energy: integral(x)}":                                               {"integral"},

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -20,11 +21,13 @@ import (
 
 // Selection names some rows of a table.
 type Selection struct {
-	Table    Existing
-	Group    string // the consumer group of the export
-	Sinks    []string
-	From, To int64    // the first and the last window_end, in ns since the epoch
-	Columns  []string // those to read, in addition to the ones that the export has written
+	Table Existing
+	Group string // the consumer group of the export
+	Sinks []string
+	// FormerSinks has the sinks that the pipeline no longer has. Their rows are read too, but not their offsets.
+	FormerSinks []string
+	From, To    int64    // the first and the last window_end, in ns since the epoch
+	Columns     []string // those to read, in addition to the ones that the export has written
 }
 
 // Exported says how far the sinks of a Selection have been exported.
@@ -44,6 +47,17 @@ type StoredRow struct {
 	Start                  int64
 	Sink, Status, Warnings []byte
 	Values                 [][]byte // by Exported.Columns; nil for null
+}
+
+// ExportedSinks returns the sinks that the export with a consumer group has ever copied to a table, sorted.
+func (db *Database) ExportedSinks(ctx context.Context, e Existing, group string) (sinks []string, err error) {
+	if e.OID == 0 || !e.hasOffsets() {
+		return nil, nil
+	}
+	statement := "SELECT DISTINCT sink FROM " + e.Name.Offsets().SQL() + " WHERE table_name = $1 AND consumer_group = $2 ORDER BY sink"
+	var sink string
+	err = db.query(ctx, statement, []any{e.Name.Table, group}, []any{&sink}, func() { sinks = append(sinks, sink) })
+	return sinks, err
 }
 
 // Progress returns how far the sinks of a selection have been exported.
@@ -107,7 +121,7 @@ func (db *Database) Read(ctx context.Context, s Selection, use func(*StoredRow) 
 		if err := tx.SendBatch(ctx, batch).Close(); err != nil {
 			return err
 		}
-		rows, err := tx.Query(ctx, s.query(exported.Columns), s.Sinks, time.Unix(0, s.From), time.Unix(0, s.To))
+		rows, err := tx.Query(ctx, s.query(exported.Columns), slices.Concat(s.Sinks, s.FormerSinks), time.Unix(0, s.From), time.Unix(0, s.To))
 		if err != nil {
 			return err
 		}

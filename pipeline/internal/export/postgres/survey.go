@@ -213,8 +213,7 @@ func (s *surveyor) checkOffsets(ctx context.Context) error {
 		return err
 	}
 	s.found.HasSinks = true
-	statement := "SELECT DISTINCT sink FROM " + e.Name.Offsets().SQL() + " WHERE table_name = $1 AND consumer_group = $2 ORDER BY sink"
-	s.found.Sinks, err = s.texts(ctx, statement, e.Name.Table, s.Group)
+	s.found.Sinks, err = s.db.ExportedSinks(ctx, e, s.Group)
 	return err
 }
 

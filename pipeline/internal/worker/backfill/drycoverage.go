@@ -162,6 +162,17 @@ func (d *DryRun) mayHaveLost(topic string, r *stream.Result) (may, isOld bool) {
 	return true, isCut && len(remaining) > 0 && r.Closes() <= slices.Min(remaining)
 }
 
+// CompactedTopicOf returns a sink or its updates topic if that is compacted, or else "". It can be called after Compute.
+func (d *DryRun) CompactedTopicOf(sink string) string {
+	if d.losses[sink].isCompacted {
+		return sink
+	}
+	if updates := d.plan.Spec.Updates; updates.Enabled() && d.losses[updates.TopicOf(sink)].isCompacted {
+		return updates.TopicOf(sink)
+	}
+	return ""
+}
+
 // ChangedSettings returns the settings in which the live pipeline differs from the plan.
 func (d *DryRun) ChangedSettings() []string { return d.job.layout.changedParts }
 

@@ -46,26 +46,4 @@ func TestDryRunRepeats(t *testing.T) {
 			w.want("the witness has seen the rows of the window", witness.rows >= 3, true)
 		})
 	}
-	dryCase(t, "sessions", 1, func(w dryWorld) {
-		text := hourlySums("window: {session: 30m, max: 2h, grace: 0s}")
-		wantRepeated := func(to float64, wantClosed, wantOpen string) {
-			w.T.Helper()
-			var closed, open []string
-			err := w.dry(text, 0, to).RepeatSessions(w.T.Context(),
-				func(r *stream.Result) { closed = append(closed, resultText(r)) },
-				func(sink string, times engine.Gap) { open = append(open, sink+" "+periodText(times)) })
-			slices.Sort(closed)
-			w.want("error", err, nil)
-			w.want("closed sessions", closed, wantClosed)
-			w.want("open times", open, wantOpen)
-		}
-		w.put(0, "a", 1, 3)
-		w.put(0, "b", 3.75, 4)
-		w.runLive(text)
-		// A session closes at most 4.5 hours after it begins (twice max, and the gap).
-		wantRepeated(9, "[a 1-1 n=1 a 3-3 n=1]", "[out 4-8.5 out 3.75-8.25]")
-		wantRepeated(3, "[a 1-1 n=1]", "[out 4-8.5]")
-		w.put(0, "c", 8) // The workers have not read this record, so they do not know the last time.
-		wantRepeated(3, "[a 1-1 n=1]", "[out 4-future]")
-	})
 }

@@ -294,7 +294,6 @@ func (l *locator) addPartition(id stream.Partition, windows *windowRange, firstO
 		offsets: checkpoint.Range{From: firstOffset, To: firstOffset}, // They stay empty until the scan finds a record.
 
 		firstNeededOffset: firstOffset,
-		largestLiveTime:   l.live[id].Largest,
 		undated:           warned.Undated{Grace: l.task.undatedGrace, Largest: stream.None},
 		lastRow:           neighbour{eventTime: stream.None},
 	}

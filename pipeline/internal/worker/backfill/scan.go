@@ -34,8 +34,6 @@ type scannedPartition struct {
 	offsets checkpoint.Range
 	// firstNeededOffset is an offset before which the log has no record that the windows or their deduplication need.
 	firstNeededOffset int64
-	// largestLiveTime is the largest event time that the live pipeline has read. It is 0 without a checkpoint.
-	largestLiveTime int64
 	// warned has the warnings that the engine would not find, and undated places the records without a usable time for
 	// them (warnings.go).
 	warned  warned.Ranges
