@@ -130,6 +130,9 @@ class Batch:
         """Writes the files of a case. By default, its spec is that of the generator."""
         self.cases[case.name] = case
         self.write_spec(case, pipelines or generator.pipelines_spec(case))
+        self.write_table(case)
+
+    def write_table(self, case: Case) -> None:
         if case.has("lookup"):
             (self.folder / f"{case.name}.csv").write_text(generator.lookup_table(case))
 

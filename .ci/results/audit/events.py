@@ -298,11 +298,33 @@ def send_late_records(rng: random.Random, history: History) -> None:
         aims += [(record.at, record.fields["customer"]) for record in history.sore for _ in range(rng.randint(0, 2))]
     for at, customer in aims:
         if at < past:
-            record = generator.draw_record(rng, history.case, customer, history.unused_time(at))
-            topic = rng.choice(history.live_topics())
-            # The new shard of an added partition has written no windows, so it would not regard the record as late.
-            partition = list(generator.REGIONS).index(customer) % history.case.partitions if history.case.has("shard: partition") else None
-            history.produce(replace(record, arrival=history.now, late=True), topic, partition)
+            send_late_record(rng, history, customer, at)
+
+
+def send_late_record(rng: random.Random, history: History, customer: str, at: int) -> None:
+    record = generator.draw_record(rng, history.case, customer, history.unused_time(at))
+    topic = rng.choice(history.live_topics())
+    # The new shard of an added partition has written no windows, so it would not regard the record as late.
+    partition = list(generator.REGIONS).index(customer) % history.case.partitions if history.case.has("shard: partition") else None
+    history.produce(replace(record, arrival=history.now, late=True), topic, partition)
+
+
+def draw_sequel(rng: random.Random, history: History) -> History:
+    """Returns a history that has one more late record. It is near an earlier one, where a repair is likely to count it."""
+    sequel = replace(history, sent=list(history.sent))
+    past = min(history.now - 10 * MINUTE, END)
+    near = rng.choice([sent.record.at for sent in history.sent if sent.record.late] or [rng.randrange(BEGIN, past)])
+    at = min(max(near + rng.randrange(-10, 10) * MINUTE, BEGIN), past - MINUTE)
+    send_late_record(rng, sequel, rng.choice([*CUSTOMERS[:3], "ghost"]), at)
+    return sequel
+
+
+def draw_price_edit(rng: random.Random, history: History) -> Case:
+    """Gives each customer a new factor. In a dated table, it begins after all records, so no window of the day may get it."""
+    case = history.version.case
+    since = CLOSING + 24 * HOUR if case.has("dated table") else 0
+    plans = [Plan(customer, since, case.plan(customer, since).tier, rng.randrange(30, 40)) for customer in CUSTOMERS[:3]]
+    return replace(case, edited_plans=[*case.edited_plans, *plans])
 
 
 def send_ordinary_records(rng: random.Random, history: History) -> None:

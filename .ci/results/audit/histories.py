@@ -3,6 +3,9 @@
 Each random history of events.py is audited alone. The repairs that are not marked for review are run as they are printed,
 and each result that they change, add or withdraw then has to equal the truth. That is what the spec of the window's own
 time yields from all its records. The same repairs have to correct the late records that are well after the last change.
+
+Some histories have a compacted sink. In some, another late record arrives, or the prices are edited, between the audit and
+its repairs. A repair may count that record, but need not.
 """
 
 import json
@@ -21,8 +24,9 @@ import registry
 import stored
 import truth
 from campaign import OLD, PRODUCER, Batch, Report
+from confluent_kafka import Message
 from confluent_kafka.admin import NewPartitions
-from events import STEPS, THEMES, UNDEPLOYED, History
+from events import STEPS, THEMES, UNDEPLOYED, History, Sent
 from generator import BEGIN, END, HOUR, MINUTE
 from harness import ADMIN, AGGRUN, PATIENCE, Object
 from oracle import Key, Results, agrees
@@ -37,6 +41,10 @@ CHANGED, ADDED, WITHDRAWN = (f"results that were {verb} without review" for verb
 OWED, OWED_AFTER_CHANGE = "late neighbourhoods that had to be repaired", "late neighbourhoods that had to be repaired after a change"
 VOUCHED = "audited again with --complete-from, because a topic looked recreated"
 WORSE = "recomputed results that are visibly worse"
+COMPACTED, LATE_MEANWHILE, EDITED_MEANWHILE = "compacted sink", "late record after the audit", "prices edited after the audit"
+COUNTED_MEANWHILE = "results in which a repair has counted a record from after its audit"
+# The lag keeps the broker from removing anything, so that the judge can read all results and work out what would remain.
+COMPACTION = {"cleanup.policy": "compact", "min.compaction.lag.ms": str(50 * 365 * 24 * HOUR)}
 
 
 class Trial:
@@ -72,6 +80,11 @@ class Trial:
             self.flags += ("--complete-from", oracle.stamp(history.pauses[max(history.deleted_topics.values()) - 1]))
             self.may_lack_records = case.has("unique")  # Deduplication looks back to before the deletion.
 
+        self.compacted = rng.choice(sorted(case.sizes())) if rng.random() < 0.2 else ""
+        self.sequel = events.draw_sequel(rng, history) if rng.random() < 0.6 else history
+        self.right_later = truth.right_results(self.sequel)
+        self.edited = events.draw_price_edit(rng, history) if case.has("lookup") and rng.random() < 0.7 else None
+
     def check(self, holds: object, what: str) -> None:
         self.batch.check(self.case, holds, what)
 
@@ -90,20 +103,38 @@ class Trial:
         own = {key: values for key, values in results.items() if self.pipeline(key.sink) == pipeline}
         return oracle.within(self.case, own, *campaign.range_of(self.case, repair["command"]))
 
-    def audit_and_repair(self) -> None:
-        self.repair(self.flags)
+    def is_right(self, key: Key, values: Object | None) -> bool:
+        return agrees(self.right.get(key), values) or agrees(self.right_later.get(key), values)
+
+    def audit_and_repair(self, schemas: Registry) -> None:
+        if self.compacted:
+            harness.configure_topic(self.compacted, COMPACTION)
+        report = self.audit(self.flags)
         # After a change, a topic of a shared sink that begins later than the others cannot be told from a recreated one.
         # The audit then asks for --complete-from, and a user who has deleted no topic can truthfully give it.
         history = self.history
         has_changed = truth.last_change(history, self.case.name, self.upgrade) > 0
-        is_asked = any("--complete-from" in line.get("reason", "") for report in self.reports for line in report.lines)
-        if is_asked and has_changed and len(history.version.topics) > 1 and not history.deleted_topics:
-            self.repair((*self.flags, "--complete-from", "earliest"))
+        is_asked = report and any("--complete-from" in line.get("reason", "") for line in report.lines)
+        if report and is_asked and has_changed and len(history.version.topics) > 1 and not history.deleted_topics:
+            self.repair(report)
+            report = self.audit((*self.flags, "--complete-from", "earliest"))
+        if report:
+            self.let_time_pass(schemas)
+            self.repair(report)
 
-    def repair(self, flags: tuple[str, ...]) -> None:
-        if not (report := self.batch.audit([self.case], *flags)):
-            return
-        self.reports.append(report)
+    def audit(self, flags: tuple[str, ...]) -> Report | None:
+        if report := self.batch.audit([self.case], *flags):
+            self.reports.append(report)
+        return report
+
+    def let_time_pass(self, schemas: Registry) -> None:
+        if late := self.sequel.sent[len(self.history.sent):]:
+            send(self.sequel, late, schemas)
+            harness.expect(PRODUCER.flush(PATIENCE) == 0, "a late record was not sent")
+        if self.edited:
+            self.batch.write_table(self.edited)
+
+    def repair(self, report: Report) -> None:
         for repair in report.repairs:
             if repair["kind"] == "shell" and not repair.get("review"):
                 ran = self.batch.shell(repair["command"])
@@ -124,15 +155,26 @@ class Trial:
             if agrees(old and {name: old[name] for name in names if name in old}, new):
                 continue
             self.batch.tally[ADDED if not old else CHANGED if new else WITHDRAWN] += 1
-            self.check(agrees(right, new), f"HARM: a repair without review has turned {key} from {old} into {new}, and the truth is {right}")
+            self.batch.tally[COUNTED_MEANWHILE] += not agrees(right, new)
+            self.check(self.is_right(key, new), f"HARM: a repair without review has turned {key} from {old} into {new}, and the truth is {right}")
             added = set(new["$warnings"] if new else []) - set(old["$warnings"] if old else [])
             self.check(not added, f"HARM: a repair without review has given {key} the warnings {added}")
 
+    def check_compaction(self, log: list[Message]) -> None:
+        """Kafka would keep only the last record of each key, which has to be that of its latest window."""
+        latest: dict[object, int] = {}
+        for message in log:
+            headers: Object = dict(message.headers() or [])
+            end = int(headers["aggrun-window-end"])
+            latest[message.key()] = max(end, latest.get(message.key(), end))
+            hides_later = "aggrun-backfill" in headers and end < latest[message.key()]
+            self.check(not hides_later, f"HARM: in {self.compacted}, compaction would keep the window of {message.key()!r} that ends at {oracle.stamp(end)}")
+
     def check_useful(self, before: Results, after: Results) -> None:
         """An audit that leaves out a size or a stage owes nothing, because a backfill would write results that it has not seen."""
-        if self.scope in (ONE_SIZE, ONE_STAGE) or self.may_lack_records:
+        if self.scope in (ONE_SIZE, ONE_STAGE) or self.may_lack_records or self.compacted:
             return
-        for period in truth.owed_to_scripts(self.history, self.right, self.upgrade):
+        for period in truth.owed_to_scripts(self.history, self.upgrade):
             if self.scope == PART and not (self.range.start <= period.start and period.end <= self.range.end):
                 continue
             keys = [key for key in self.right | before | after if period.start <= key.start and key.end <= period.end]
@@ -142,7 +184,7 @@ class Trial:
                 self.batch.tally[OWED_AFTER_CHANGE] += any(map(self.is_before_change, self.right))
             for key in keys:
                 what = f"USELESS: {period} has only gained late records, but {key} is still {after.get(key)}, want {self.right.get(key)}"
-                self.check(agrees(self.right.get(key), after.get(key)), f"{what}; the repairs are {[report.repairs for report in self.reports]}")
+                self.check(self.is_right(key, after.get(key)), f"{what}; the repairs are {[report.repairs for report in self.reports]}")
 
     def check_marks(self, report: Report, before: Results) -> None:
         """Checks the rules that hold even if a repair happens to do no harm."""
@@ -156,8 +198,9 @@ class Trial:
             if repair.get("review"):
                 continue
             covered = self.covered(repair, before | self.right)
-            counts_growth = self.case.has("counters") and any(key.sink != self.case.stage for key in covered)
-            self.check(repair["kind"] == "shell" and not counts_growth, f"UNMARKED: SQL and counters need review, but not {command}")
+            is_unsafe = truth.always_needs_review(self.case) and any(key.sink != self.case.stage for key in covered)
+            self.check(repair["kind"] == "shell" and not is_unsafe, f"UNMARKED: SQL, counters, sessions, top and undated tables need review, but not {command}")
+            self.check(all(key.sink != self.compacted for key in covered), f"UNMARKED: {command} needs no review, but writes to a compacted sink")
             older = [key for key in covered if self.is_before_change(key)]
             self.check(not older, f"UNMARKED: {command} needs no review, but covers windows from before a change, such as {older[:1]}")
 
@@ -167,6 +210,9 @@ class Trial:
         self.batch.tally[LATE_BEFORE_CHANGE] += sum(any(key.start <= at <= key.end for key in older) for at in late)
         self.batch.tally[self.scope] += 1
         self.batch.tally[VOUCHED] += len(self.reports) > 1
+        self.batch.tally[COMPACTED] += bool(self.compacted)
+        self.batch.tally[LATE_MEANWHILE] += self.sequel is not self.history
+        self.batch.tally[EDITED_MEANWHILE] += bool(self.edited)
         self.check_harmless(before, after)
         for report in self.reports:
             self.check_marks(report, before)
@@ -203,9 +249,9 @@ def add_partitions(topic: str, count: int) -> None:
     harness.until(f"the new partition of {topic}", lambda: all(len(c.list_topics(topic, PATIENCE).topics[topic].partitions) == count for c in clients))
 
 
-def send(history: History, step: int, schemas: Registry) -> None:
+def send(history: History, own: list[Sent], schemas: Registry) -> None:
     """The producers register their schemas in order, beginning with that of the outdated devices."""
-    own = [sent for sent in history.sent if sent.step == step]
+    step = own[0].step
     numbers = range(max(sent.schema for sent in own) + 1) if history.case.has("Avro source") else []
     headers = {(topic, n): schemas.register(topic, history.avro_schema(n)) for topic in history.partitions[step] for n in numbers}
     parsed = [fastavro.parse_schema(history.avro_schema(n)) for n in numbers]
@@ -221,7 +267,7 @@ def play_step(batch: Batch, histories: list[History], step: int, schemas: Regist
         for number in [number for number, when in history.deleted_schemas.items() if when == step]:
             schemas.delete(history.avro_schema(number))
         batch.deploy(history.versions[step].case, history.spec(step))
-        send(history, step, schemas)
+        send(history, [sent for sent in history.sent if sent.step == step], schemas)
     kept = [sent for history in histories for sent in history.sent if sent.step <= step and sent.topic in history.partitions[step]]
     campaign.confirm_delivery(Counter((sent.topic, sent.record.partition) for sent in kept))
     if step != UNDEPLOYED:
@@ -242,12 +288,14 @@ def play(batch: Batch, seeds: range) -> None:
             play_step(batch, [trial.history for trial in trials], step, schemas)
         before = in_kafka(trials)
         with ThreadPoolExecutor(4) as pool:
-            list(pool.map(Trial.audit_and_repair, trials))
+            list(pool.map(lambda trial: trial.audit_and_repair(schemas), trials))
+    compacted = stored.logs({trial.compacted for trial in trials if trial.compacted})
     for trial, old, new in zip(trials, before, in_kafka(trials)):
         trial.check_worker(old)
+        trial.check_compaction(compacted.get(trial.compacted, []))
         trial.judge(old, new)
 
 
 if __name__ == "__main__":
-    outcomes = [LATE_BEFORE_CHANGE, WORSE, REVIEWED, UNREVIEWED, CHANGED, ADDED, WITHDRAWN, OWED, OWED_AFTER_CHANGE]
-    campaign.main("histories", play, [*events.FEATURES, *THEMES, UPGRADED, *AUDITS, *outcomes])
+    outcomes = [LATE_BEFORE_CHANGE, WORSE, REVIEWED, UNREVIEWED, CHANGED, ADDED, OWED, OWED_AFTER_CHANGE, COUNTED_MEANWHILE]
+    campaign.main("histories", play, [*events.FEATURES, *THEMES, UPGRADED, *AUDITS, COMPACTED, LATE_MEANWHILE, EDITED_MEANWHILE, *outcomes])

@@ -102,14 +102,9 @@ def last_change(history: History, pipeline: str, upgrade: int, with_future_rows:
     return max([upgrade, *filter(is_change, STEPS[1:])])
 
 
-def reach(history: History, right: Results, period: Period) -> Period:
+def reach(history: History, period: Period) -> Period:
     """Returns the period of all that a backfill would write, in all sizes and stages, to correct the records of a period."""
     case = history.case
-    if case.has("sessions"):
-        sessions = [Period(key.start - case.size, key.end + case.size) for key in right]
-        for _ in range(2):  # First come the sessions of the records, and then those that overlap them.
-            period = hull([period, *(session for session in sessions if session.overlaps(period))])
-        return Period(period.start - case.size, period.end + case.size)
 
     def windows(size: int, advance: int, around: Period) -> list[Period]:
         return [Period(*window) for at in (around.start, around.end - 1) for window in oracle.windows_at(case, at, size, advance)]
@@ -141,19 +136,24 @@ def doubtful_periods(history: History) -> list[Period]:
     return periods
 
 
-def owed_to_scripts(history: History, right: Results, upgrade: int) -> list[Period]:
+def always_needs_review(case: Case) -> bool:
+    """Reports whether no backfill of the first stage is for a script, whatever has happened."""
+    return case.has("counters", "sessions", "top") or (case.has("lookup") and not case.has("dated table"))
+
+
+def owed_to_scripts(history: History, upgrade: int) -> list[Period]:
     """Returns the neighbourhoods of the late records that have to be repaired without review.
 
     Such a neighbourhood begins after the last change, and has no doubtful record. Those that overlap count as one,
     because one backfill may serve them.
     """
     case = history.case
-    if case.has("counters"):
+    if always_needs_review(case):
         return []
     changed = max(last_change(history, pipeline, upgrade) for pipeline in (case.name, case.stage))
     settled = history.pauses[changed - 1] if changed else 0
-    doubtful = [reach(history, right, period) for period in set(doubtful_periods(history))]
+    doubtful = [reach(history, period) for period in set(doubtful_periods(history))]
     joined: list[Period] = []
-    for period in sorted(reach(history, right, moment(sent.record)) for sent in history.sent if sent.record.late):
+    for period in sorted(reach(history, moment(sent.record)) for sent in history.sent if sent.record.late):
         joined.append(hull([joined.pop(), period]) if joined and joined[-1].overlaps(period) else period)
     return [period for period in joined if period.start >= settled and not any(map(period.overlaps, doubtful))]

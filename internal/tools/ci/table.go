@@ -189,7 +189,7 @@ var onKafka = []check{
 	auditCampaign("audit-healthy", ".ci/results/audit/healthy.py", "random healthy pipelines pass the audit, with as many equal results as Python computes", "--seed 20 --cases 20"),
 	auditCampaign("audit-planted", ".ci/results/audit/planted.py", "the audit names exactly the results that a planted fault affects, and passes after its repairs", "--cases 18"),
 	{
-		name: "audit-histories", doc: "after edits, renamed sinks, corrected rows and lost schemas and topics, also in chains of stages, the repairs that need no review do no harm and still correct late records, and no audit passes a wrong result", pace: waiting, kafka: oneBroker,
+		name: "audit-histories", doc: "after edits, renamed and compacted sinks, corrected rows and lost schemas and topics, also in chains of stages and with changes after the audit, the repairs that need no review do no harm and still correct late records, and no audit passes a wrong result", pace: waiting, kafka: oneBroker,
 		needs: []*need{aggrun, python, release08, release07}, // histories.py counts the upgrade from 0.7.0 as a change.
 		small: `export OLD=$OLD_0_7; python .ci/results/audit/histories.py --cases 16; python .ci/results/audit/chains.py --cases 16`,
 		full:  `export OLD=$OLD_0_7; python .ci/results/audit/histories.py; python .ci/results/audit/chains.py`,
