@@ -150,6 +150,8 @@ func TestEndToEndOverwriteComparesArrays(t *testing.T) {
 		}
 		s.deployWaves()
 		wantWritten(0, "--only-missing")
+		wantWritten(0, "--overwrite")
+		s.repeatAll("1d")
 		wantWritten(8, "--overwrite")
 		wantWritten(0, "--overwrite")
 		wantWritten(0, "--overwrite", "--from", "2025-12-04") // This run does not meet the arrays.

@@ -253,15 +253,15 @@ func TestEndToEndBackfillMaxLateness(t *testing.T) {
 	s.produce(s.reading(0, 2, "a", 100))
 	s.fill(30, 100)
 	s.produce(s.reading(0, 12, "a", 1000))
+	s.must("run", "-f", s.pipeline("10s", "sum(x) + 1"), "--until-end")
 	spec := s.pipeline("10s", "sum(x)")
-	s.must("run", "-f", spec, "--until-end")
 
 	// The scan ends before the last record, which the live pipeline has counted. So its window is kept.
 	o := s.backfill(2, spec, 0, 20, "--overwrite", "--max-lateness", "30s")
 	s.wantSaid(o, "Records that came after --max-lateness are missing")
 	s.wantSaid(o, "These results are kept, because --max-lateness may have left records out")
 	s.wantTotal("out", `["a"] 5`, 110)
-	s.wantTotal("out", `["a"] 15`, 1010)
+	s.wantTotal("out", `["a"] 15`, 1011)
 	if o = s.backfill(2, spec, 0, 20, "--overwrite"); !strings.Contains(o.stdout, "(replacing 2), 2 already present") {
 		t.Errorf("the summary is %s", o.stdout)
 	}

@@ -62,6 +62,13 @@ func (c *compared) wantWritten(fromHour, toSink, toUpdates int) {
 	}
 }
 
+// repeatAll appends a copy of each result of a sink. A backfill then replaces them all, although they are right.
+func (s *stage) repeatAll(topic string) {
+	for _, r := range s.records(s.Prefix + topic) {
+		s.produce(&kgo.Record{Topic: r.Topic, Key: r.Key, Timestamp: r.Timestamp, Headers: r.Headers, Value: r.Value})
+	}
+}
+
 // spoil appends a copy of a topic's last record, with the same headers and an edited value.
 func (c *compared) spoil(topic string, edit func([]byte) []byte) {
 	all := c.records(c.Prefix + topic)
@@ -74,6 +81,8 @@ func TestEndToEndOverwriteReplacesWrongCopies(t *testing.T) {
 	for _, format := range []string{"json", "avro", "influx"} {
 		t.Run(format, func(t *testing.T) {
 			c := newCompared(t, format)
+			c.wantWritten(0, 0, 0)
+			c.repeatAll("out")
 			c.wantWritten(0, 3, 0)
 			c.wantWritten(2, 0, 0) // This run need not meet the fields of the earlier hours.
 			c.spoil("out", changed)
@@ -91,6 +100,7 @@ func TestEndToEndOverwriteReplacesWrongCopies(t *testing.T) {
 // A source that is emptied and loaded again with corrected readings gives the same counts under the same spec.
 func TestEndToEndOverwriteAfterTheSourceIsReloaded(t *testing.T) {
 	c := newCompared(t, "json")
+	c.repeatAll("out")
 	c.wantWritten(0, 3, 0)
 	ends, err := c.admin.ListEndOffsets(c.context(), c.Prefix+"in")
 	if err != nil {

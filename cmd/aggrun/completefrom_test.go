@@ -23,7 +23,7 @@ pipelines:
     aggregates: {total: sum(x)}
     sink: MY-out
 `)
-	o := s.backfill(6, filtered, 0, 30, "--overwrite")
+	o := s.backfill(3, filtered, 0, 30, "--overwrite")
 	s.wantTotal("out", `["a"] 5`, 5)
 	if want := "lower than before in 3 of the new results"; !strings.Contains(o.stdout, want) {
 		t.Errorf("want %q in:\n%s", want, o.stdout)

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/aggrun/aggrun/pipeline/records"
 )
 
 // This file tests --topic, and the commands that are printed with it. The pipeline is that of auditstage_test.go, but reads
@@ -105,11 +107,16 @@ func TestEndToEndSelectedBackfill(t *testing.T) {
 	playTopics(t, map[string]func(*auditStage){
 		"other sinks stay as they are, and no hash changes": func(s *auditStage) {
 			s.deploy("rollups: [2d]")
+			s.set("aggregates: {total: sum(x) * 2}") // A backfill then replaces all results that it computes.
 			s.wantWritten(map[string]int{"dome.1d": 4, "dome.2d": 1, "mount.1d": 0, "mount.2d": 0, "wind.1d": 4}, func() {
 				s.mustBackfill("--overwrite --topic *-dome --topic MY-in-w?nd")
 			})
 			s.wantWritten(map[string]int{"dome.1d": 0, "dome.2d": 0, "mount.1d": 4, "wind.1d": 0}, func() { s.mustBackfill("--overwrite") })
 			s.wantWritten(map[string]int{"mount.1d": 0}, func() { s.mustBackfill("--overwrite --topic *-mount") })
+			ofSelection := records.BackfillMark(s.records(s.Prefix + "dome.1d")[4])
+			if ofAll := records.BackfillMark(s.records(s.Prefix + "mount.1d")[4]); !slices.Equal(ofSelection, ofAll) {
+				s.t.Errorf("with --topic, a result is marked %s, and without it %s", ofSelection, ofAll)
+			}
 		},
 		"withdraw": func(s *auditStage) {
 			s.deploy()
@@ -140,8 +147,11 @@ func TestEndToEndSelectedBackfill(t *testing.T) {
 		"later stages": func(s *auditStage) {
 			s.others = laterStage
 			s.deploy()
-			s.wantWritten(map[string]int{"wind.1d": 4, "both": 0}, func() { s.mustBackfill("--overwrite --topic *-wind") })
-			s.wantWritten(map[string]int{"dome.1d": 4, "mount.1d": 0, "both": 1}, func() { s.mustBackfill("--overwrite --topic *-dome") })
+			for _, name := range []string{"dome", "mount", "wind"} {
+				s.addLate(name, 2)
+			}
+			s.wantWritten(map[string]int{"wind.1d": 1, "both": 0}, func() { s.mustBackfill("--overwrite --topic *-wind") })
+			s.wantWritten(map[string]int{"dome.1d": 1, "mount.1d": 0, "both": 1}, func() { s.mustBackfill("--overwrite --topic *-dome") })
 			s.finds(0, "--only MY-q", 2)
 		},
 		"a glob that selects nothing": func(s *auditStage) {

@@ -193,7 +193,7 @@ func TestEndToEndStagesWriteTheFirstDayWithCompleteFrom(t *testing.T) {
 
 		// The source still has the morning, so the backfill that plan advises makes the day exact.
 		s.overwrite(path)
-		s.wantDays("1: 120 windows-partial; 2: 240; 1: 240; 2: 240")
+		s.wantDays("1: 120 windows-partial; 2: 240; 1: 240")
 	})
 	// The log is cut exactly at midnight, which only the user can know.
 	t.Run("no hour was skipped", func(t *testing.T) {
@@ -232,9 +232,9 @@ func TestEndToEndStagesWarnOfSkippedHours(t *testing.T) {
 			const written = "1: 240; 2: 150 start-estimated,windows-partial; 3: 240 start-estimated"
 			s.wantDays(written)
 
-			// The hours are still missing, so a backfill writes the same results again.
+			// The hours are still missing, so a backfill computes the same results, and clears no warning.
 			s.overwrite(path, s.only("days"))
-			s.wantDays(written + "; " + written)
+			s.wantDays(written)
 		})
 	}
 }
@@ -264,7 +264,7 @@ func TestEndToEndStagesCountRewrittenHoursOnce(t *testing.T) {
 		s.wantDays("1: 240 stage-rewritten; 2: 240")
 
 		s.overwrite(path, s.only("days"))
-		s.wantDays("1: 240 stage-rewritten; 2: 240; 1: 241; 2: 240")
+		s.wantDays("1: 240 stage-rewritten; 2: 240; 1: 241")
 	})
 
 	// The first stage loses its offsets, and so writes the 20 hours again without any change.
@@ -280,7 +280,7 @@ func TestEndToEndStagesCountRewrittenHoursOnce(t *testing.T) {
 		s.wantDays("1: 240 stage-rewritten; 2: 240")
 
 		s.overwrite(path, s.only("days"))
-		s.wantDays("1: 240 stage-rewritten; 2: 240; 1: 240; 2: 240")
+		s.wantDays("1: 240 stage-rewritten; 2: 240; 1: 240")
 	})
 }
 
@@ -367,7 +367,7 @@ func TestEndToEndStagesAfterAResize(t *testing.T) {
 	s.wantDays("1: 270 stage-rewritten; 2: 240")
 
 	s.overwrite(resized, "--withdraw")
-	s.wantDays("1: 270 stage-rewritten; 2: 240; 1: 240; 2: 240")
+	s.wantDays("1: 270 stage-rewritten; 2: 240; 1: 240")
 }
 
 // The second stage reads the hour with the bad record, and is restarted before it writes that day.

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -345,10 +344,12 @@ func TestBackfillFollowsMetersThatMove(t *testing.T) {
 	live := b.valuesIn("bills")
 	for day := 1; day < 9; day++ {
 		from := time.Date(2024, 4, day, 0, 0, 0, 0, time.UTC)
-		b.must("backfill", "-f", path, "--overwrite", "--from", from.Format(time.RFC3339), "--to", from.Add(oneDay).Format(time.RFC3339))
+		o := b.must("backfill", "-f", path, "--overwrite", "--from", from.Format(time.RFC3339), "--to", from.Add(oneDay).Format(time.RFC3339))
+		if strings.Contains(o.stdout, " 0 already present") || !strings.Contains(o.stdout, "already present") {
+			t.Errorf("the backfill of day %d has not computed the results of the worker:\n%s", day, o.stdout)
+		}
 	}
-	sorted := func(results string) []string { return slices.Sorted(strings.SplitSeq(results, "; ")) }
-	if all := b.valuesIn("bills"); !slices.Equal(sorted(all), sorted(live+"; "+live)) {
-		t.Errorf("after the backfills, the sink has\n%s\nwant each of these twice:\n%s", all, live)
+	if all := b.valuesIn("bills"); all != live {
+		t.Errorf("after the backfills, the sink has\n%s\nwant only the results of the worker:\n%s", all, live)
 	}
 }

@@ -43,7 +43,7 @@ const (
 	BackfillElsewhere = backfill.Elsewhere
 	// BackfillOnlyMissing fills gaps in the live sink topic, and leaves existing results as they are.
 	BackfillOnlyMissing = backfill.OnlyMissing
-	// BackfillOverwrite writes the windows to the live sink topic again, even if it has results for them.
+	// BackfillOverwrite writes the windows to the live sink topic again, apart from the results that it has just as they are.
 	BackfillOverwrite = backfill.Overwrite
 )
 

@@ -123,7 +123,8 @@ func (s *size) selectTables(ctx context.Context) (err error) {
 			if err := cmp.Or(err, existing.Check()); err != nil {
 				return err
 			}
-			t = &storedTable{rows: map[packedKey]published.Place{}, firstEnd: stream.None, columnOf: map[string]int{}, claimed: map[groupInWindow]bool{}}
+			t = &storedTable{rows: map[packedKey]published.Place{}, firstEnd: stream.None, columnOf: map[string]int{}}
+			t.claimed = map[groupInWindow]bool{}
 			t.Selection = postgres.Selection{Table: existing, Group: groupname.OfExport(s.source.Known.Group), From: period.From, To: period.To}
 			if err := s.findFormerSinks(ctx, t); err != nil {
 				return err

@@ -171,7 +171,7 @@ type sums struct {
 	hasFewer     bool // one has fewer records than its last complete version
 	hasUnchanged bool // one has records, and as many as its version in the sink
 	hasHarmful   bool // one would replace a better version under the mode Overwrite
-	needsWhole   bool // one is a further reason to write the window as a whole (writesOnlyChanges)
+	needsWhole   bool // one of them needsWholeWindow
 }
 
 // NeedsAllResults reports whether some rule may keep or write the window as a whole, and so has to see all its computed
@@ -206,9 +206,7 @@ func (w *Window) Add(run *Run, r *Result) {
 	if run.Mode == Overwrite && isHarmful(run, w, r) {
 		s.hasHarmful = true
 	}
-	// A later stage takes the older results beside such a version for leftovers, until they have been written again too.
-	staysAsRewrite := r.InSink.RewroteWindow && r.InSink.SpecVersion == run.SpecVersion
-	if staysAsRewrite || mayLackSamples(run, w, r) || r.InSink.IsOfFormerShard {
+	if needsWholeWindow(run, w, r) {
 		s.needsWhole = true
 	}
 }

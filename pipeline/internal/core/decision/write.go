@@ -53,6 +53,14 @@ func writesOnlyChanges(run *Run, w *Window) bool {
 	return run.Mode == Overwrite && yieldsAll && !w.computed.hasHarmful && !w.computed.needsWhole
 }
 
+// needsWholeWindow reports whether a computed result is a further reason to write all others of its window. Its stored
+// version may stay although it is outdated, or may be of a former shard and hide a leftover from the count. Or a backfill
+// of this spec has written it with its whole window, so a later stage takes any older result beside it for a leftover.
+func needsWholeWindow(run *Run, w *Window, r *Result) bool {
+	staysAsRewrite := r.InSink.RewroteWindow && r.InSink.SpecVersion == run.SpecVersion
+	return mayLackSamples(run, w, r) || r.InSink.IsOfFormerShard || staysAsRewrite
+}
+
 // answerForUpdates says whether a computed result is written to the updates topic, given the answer for the sink.
 func answerForUpdates(run *Run, w *Window, r *Result, sink Answer) Answer {
 	if !run.HasUpdates {

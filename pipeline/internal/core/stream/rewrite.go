@@ -38,7 +38,8 @@ var rewriteNames = [...]string{
 // String returns the value of the header aggrun-rewrite, which is "" for Unlabelled.
 func (r Rewrite) String() string { return rewriteNames[r] }
 
-// ParseRewrite returns the first label with such a String. A value of a later release counts as Overlaps, which leads to a warning.
+// ParseRewrite is the inverse of String, but never returns RewritesChanges. A value of a later release counts as Overlaps,
+// which leads to a warning.
 func ParseRewrite(text string) Rewrite {
 	for label, name := range rewriteNames {
 		if name == text {

@@ -84,6 +84,7 @@ func TestOneTopicCostsTheSameAmongMany(t *testing.T) {
 			if _, err := program.RunAll(w, text, 1, false); err != nil {
 				t.Fatal(err)
 			}
+			putReading(w, 4, world.OnApril(1, 0)) // The backfill then has a result to write.
 			for name, command := range commands {
 				var asked requests
 				cfg := program.Config(w, "")
@@ -111,6 +112,7 @@ func TestSelectedTopicLacksAField(t *testing.T) {
 		if _, err := program.RunAll(w, naming("own1"), 1, false); err != nil {
 			t.Fatal(err)
 		}
+		putReading(w, 0, world.OnApril(1, 0))
 		withRegistries := func(cfg *kafka.Config) { cfg.Registries = program.Config(w, "").Registries }
 		request := kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, Topics: []string{"site-000"}}
 		w.WantNoLog(program.WantBackfill(w, naming("own1"), request, 1, 0, withRegistries), "own1")
