@@ -15,7 +15,7 @@ func TestUnsafeToRepair(t *testing.T) {
 		"window: 1h, group_by: g, aggregates: {total: sum(x)}, top: {n: 1, by: total}":                           {"top: 1 by total"},
 		"window: {size: 1h, empty: true}, aggregates: {n: count()}":                                              {"window.empty: true"},
 		"window: 1h, operations: [mean, rate], aggregates: {a: rate(x) + delta(y)}":                              {"rate", "delta"},
-		"window: {session: 1h}, aggregates: {energy: integral(x)}":                                               {"integral"},
+		"window: {session: 1h}, aggregates: {energy: integral(x)}":                                               {"window: session 1h max 1d", "integral"},
 	} {
 		if got := UnsafeToRepair(opened(t, "source: in, "+settings)); !slices.Equal(got, want) {
 			t.Errorf("%s is unsafe in %q, want %q", settings, got, want)
