@@ -112,10 +112,12 @@ def large(topic: str, scale: int, compresses: bool) -> None:
     """A worker starts with an edited spec behind records of 10 MB, which are too large, and behind good ones of 1 MB."""
     for name, count, size in ((f"{topic}-10mb", 200, 10_000_000), (f"{topic}-1mb", 1000, 1_000_000)):
         fill(name, 1, padded(10, 10, compresses), compresses)
-        run(f"{name}: the first version", spec_of(name), "--close-open")
+        run(f"{name}: the first version", spec_of(name))
+        fill(name, 1, padded(10, 10, compresses), compresses)
         fill(name, 1, padded(count * scale, size, compresses), compresses)
         edited = spec_of(name, where="v == 3")
-        measure(f"{name}: run", "run", "-f", edited, "--until-end", "--memory-limit", "1GiB", codes=(0, 1))
+        # With more than 1,000 unusable records at the end, the edited spec rightly refuses to take over.
+        measure(f"{name}: run", "run", "-f", edited, "--until-end", "--memory-limit", "1GiB", codes=(0,) if scale == 1 else (0, 1))
         other_commands(name, name, edited)
         harness.delete_topics({name})
 

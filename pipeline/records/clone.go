@@ -27,26 +27,35 @@ func Clone(r *kgo.Record) *kgo.Record {
 // lengthKey is the key under which the context of a record that was cut short has the length of its whole value.
 type lengthKey struct{}
 
-// CloneStart is Clone, except for a value that no format would read. It keeps just enough of that to be too large still.
+// CloneStart is Clone, except for a value that no format would read. It keeps only as much of that as a dead letter does.
 func CloneStart(r *kgo.Record) *kgo.Record {
-	if len(r.Value) <= format.MaxValue {
+	length := valueLength(r)
+	if length <= format.MaxValue {
 		return Clone(r)
 	}
 	start := *r
-	start.Value = r.Value[:format.MaxValue+1]
+	start.Value = r.Value[:keptOfLarger]
 	c := Clone(&start)
-	c.Context = context.WithValue(context.Background(), lengthKey{}, valueLength(r))
+	c.Context = context.WithValue(context.Background(), lengthKey{}, length)
 	return c
 }
 
 // valueLength returns the length of a record's value before CloneStart.
 func valueLength(r *kgo.Record) int {
-	if r.Context != nil {
+	if len(r.Value) == keptOfLarger && r.Context != nil {
 		if length, ok := r.Context.Value(lengthKey{}).(int); ok {
 			return length
 		}
 	}
 	return len(r.Value)
+}
+
+// CheckSize returns an error if a record's value is too large for any format, or was so before CloneStart.
+func CheckSize(r *kgo.Record) error {
+	if length := valueLength(r); length > format.MaxValue {
+		return format.SizeError(length)
+	}
+	return nil
 }
 
 // Overhead is how many bytes of memory a record takes besides its key, value and headers.

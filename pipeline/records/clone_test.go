@@ -11,7 +11,8 @@ import (
 func TestCloneStartRemembersTheLength(t *testing.T) {
 	for _, length := range []int{format.MaxValue, format.MaxValue + 1, 10 << 20} {
 		kept := CloneStart(CloneStart(&kgo.Record{Value: make([]byte, length)}))
-		if len(kept.Value) != min(length, format.MaxValue+1) || valueLength(kept) != length {
+		isCut := len(kept.Value) == keptOfLarger && CheckSize(kept) != nil
+		if isCut != (length > format.MaxValue) || valueLength(kept) != length {
 			t.Errorf("%d bytes: the copy has %d, and remembers %d", length, len(kept.Value), valueLength(kept))
 		}
 	}

@@ -52,7 +52,7 @@ func (s *Serde) DeadLetter(d stream.DeadLetter) *kgo.Record {
 	if s.LetterLimit > 0 {
 		most = min(most, max(s.LetterLimit-size(own)-letterFrame*(len(own)+len(original.Headers))-batchFrame, 0))
 	}
-	if headers := size(original.Headers); len(letter.Value)+len(letter.Key)+headers > most {
+	if headers := size(original.Headers); valueLength(original)+len(letter.Key)+headers > most {
 		kept := min(keptOfLarger, most/3)
 		own = append(own, header(headerTruncated, strconv.Itoa(valueLength(original))))
 		letter.Value = letter.Value[:min(len(letter.Value), kept)]

@@ -164,8 +164,8 @@ func (d *Decoder) gather(ctx context.Context, place int, at int64, r *kgo.Record
 // is a FrameError.
 func (rs *rowDecoder) split(ctx context.Context, r *kgo.Record) (id registry.ID, body []byte, err error) {
 	switch t := &rs.topic; {
-	case len(r.Value) > format.MaxValue:
-		err = format.SizeError(valueLength(r))
+	case valueLength(r) > format.MaxValue:
+		err = CheckSize(r)
 	case t.framed:
 		return rs.values.Split(ctx, r.Value, r.Headers)
 	case t.schemaless != nil && rs.ownTime && len(r.Headers) > 0:

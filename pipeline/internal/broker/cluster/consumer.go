@@ -23,8 +23,9 @@ const FetchBytes = 21 << 17
 // An offset that is gone is an error.
 type Consumer struct {
 	*kgo.Client
-	batch *Decompressor
-	meter *meter
+	batch                      *Decompressor
+	meter                      *meter
+	totalBytes, partitionBytes int32 // as in LimitFetches
 	// polled is the claim of the last poll, unless the caller has taken it over.
 	polled    atomic.Pointer[memory.Claim]
 	stepsOver bool // see StepOver
@@ -36,7 +37,7 @@ func NewConsumer(options ...kgo.Opt) (*Consumer, error) {
 	if err != nil {
 		return nil, err
 	}
-	meter := &meter{batches: batch}
+	meter := &meter{batches: batch, brokers: map[int32]bool{}}
 	client, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.WithHooks(meter),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
@@ -50,11 +51,14 @@ func NewConsumer(options ...kgo.Opt) (*Consumer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot create a Kafka client: %w", err)
 	}
-	return &Consumer{Client: client, batch: batch, meter: meter}, nil
+	c := &Consumer{Client: client, batch: batch, meter: meter}
+	c.LimitFetches(client.OptValue(kgo.FetchMaxBytes).(int32), client.OptValue(kgo.FetchMaxPartitionBytes).(int32))
+	return c, nil
 }
 
 // UseBuffers makes the consumer decompress into a pool from now on, to which the caller returns the batches. nil ends
-// that. It does nothing and returns false if the options have a hook that sees fetched records, because that may keep their bytes.
+// that. It does nothing and returns false if the options have a hook that sees fetched records, because that may keep
+// their bytes.
 func (c *Consumer) UseBuffers(buffers *batchbuffers.Pool) bool {
 	for _, hook := range c.OptValue(kgo.WithHooks).([]kgo.Hook) {
 		switch hook.(type) {

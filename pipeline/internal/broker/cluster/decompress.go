@@ -21,11 +21,8 @@ import (
 // MiB, as they are compressed.
 const MaxBatch = 32 << 20
 
-// FetchMost is the most bytes that a client decompresses between two polls, if it is alone on the read budget. The batch
-// that reaches a client's share may exceed it: one for each broker.
-const FetchMost = memory.LargestShare
-
-// ErrEnough is the error of a batch that is left for the next fetch. kgo returns what
+// ErrEnough is the error of a batch that is left for the next fetch, because the client has its share of the read budget.
+// kgo returns what
 // it has of the partition before the batch, and fetches the batch again.
 var ErrEnough = errors.New("the fetch has brought as much as is read at once")
 

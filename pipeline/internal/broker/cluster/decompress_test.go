@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/batchbuffers"
+	budget "github.com/aggrun/aggrun/pipeline/internal/broker/memory"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -28,7 +29,7 @@ func TestLimitsWithBuffers(t *testing.T) {
 		compressor, _ := kgo.DefaultCompressor(c)
 		batch, codec := compressor.Compress(new(bytes.Buffer), zeros[:size])
 		memory := map[*byte]bool{}
-		for range FetchMost / size {
+		for range budget.LargestShare / size {
 			content, err := d.Decompress(batch, codec)
 			if err != nil || !bytes.Equal(content, zeros[:size]) {
 				t.Fatalf("codec %d: %d bytes, %v", codec, len(content), err)

@@ -20,6 +20,7 @@ import (
 // sample collects copies of the records in some ranges.
 type sample struct {
 	claim      *memory.Claim
+	parts      int64
 	partitions map[stream.Partition]*sampled
 	hasRecords map[string]bool // by topic
 }
@@ -31,9 +32,10 @@ type sampled struct {
 }
 
 // sample returns the committed records of some ranges by topic, or as many of the last ones as fit. Those of a partition
-// follow each other without a gap, and each topic gets at least one. failed is as in Read.
-func (c *Client) sample(ctx context.Context, ranges Ranges) (byTopic map[string][]*kgo.Record, failed map[string]error, err error) {
-	s := sample{claim: memory.ReadBudget.Claim(), partitions: map[stream.Partition]*sampled{}, hasRecords: map[string]bool{}}
+// follow each other without a gap, and each topic gets at least one. The ranges are one of so many parts of a
+// sample, which divide one share. failed is as in Read.
+func (c *Client) sample(ctx context.Context, ranges Ranges, parts int64) (byTopic map[string][]*kgo.Record, failed map[string]error, err error) {
+	s := sample{claim: memory.ReadBudget.Claim(), parts: parts, partitions: map[stream.Partition]*sampled{}, hasRecords: map[string]bool{}}
 	defer s.claim.Release()
 	for id := range ranges {
 		s.partitions[id] = &sampled{}
@@ -68,8 +70,9 @@ func (s *sample) tryAdd(id stream.Partition, r *kgo.Record) bool {
 	p := s.partitions[id]
 	kept := records.CloneStart(r)
 	size := records.Size(kept)
-	equalPart := s.claim.Share() / int64(len(s.partitions))
-	if s.claim.IsFull() && p.bytes+size > equalPart && s.hasRecords[id.Topic] {
+	share := s.claim.Share() / s.parts
+	equalPart := share / int64(len(s.partitions))
+	if s.claim.Bytes() >= share && p.bytes+size > equalPart && s.hasRecords[id.Topic] {
 		return false
 	}
 	p.records = append(p.records, kept)

@@ -3,22 +3,23 @@ package cluster
 import (
 	"testing"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/memory"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// The large records would take 300 MB. The topic b has small ones, which all fit beside them.
+// The large records would take 150 MB. The topic b has small ones, which all fit beside them.
 func TestSampleKeepsTheNewestRecordsThatFit(t *testing.T) {
 	const count = 150
 	w := newWorld(t, kfake.SeedTopics(2, "a", "b"))
-	producer, err := kgo.NewClient(kgo.SeedBrokers(w.fake.ListenAddrs()...), kgo.ProducerBatchMaxBytes(3<<20), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	producer, err := kgo.NewClient(kgo.SeedBrokers(w.fake.ListenAddrs()...), kgo.ProducerBatchMaxBytes(2<<20), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer producer.Close()
-	large := make([]byte, 2*format.MaxValue)
+	large := make([]byte, format.MaxValue)
 	var all []*kgo.Record
 	for range count {
 		all = append(all, &kgo.Record{Topic: "a", Value: large}, &kgo.Record{Topic: "b", Value: []byte("x")})
@@ -35,11 +36,11 @@ func TestSampleKeepsTheNewestRecordsThatFit(t *testing.T) {
 	bytes := int64(0)
 	for i, r := range kept {
 		bytes += records.Size(r)
-		if r.Offset != int64(count-len(kept)+i) || len(r.Value) != format.MaxValue+1 {
-			t.Fatalf("record %d of %d has the offset %d and %d bytes", i, len(kept), r.Offset, len(r.Value))
+		if r.Offset != int64(count-len(kept)+i) {
+			t.Fatalf("record %d of %d has the offset %d", i, len(kept), r.Offset)
 		}
 	}
-	if len(kept) == 0 || bytes > FetchMost+2*format.MaxValue {
+	if len(kept) == 0 || bytes > memory.LargestShare+2*format.MaxValue {
 		t.Errorf("the sample has %d large records with %d bytes", len(kept), bytes)
 	}
 }

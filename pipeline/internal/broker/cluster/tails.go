@@ -38,6 +38,11 @@ const TailLeast = 16
 // Tails reads the last records of several topics, with one client: about n of each topic, in equal
 // parts from its partitions, or fewer if they are large (sample.go). The error of one topic is not that of the others.
 func (c *Client) Tails(ctx context.Context, topics []string, n int64) map[string]*Tail {
+	return c.tails(ctx, topics, n, 1)
+}
+
+// tails is Tails for one of several parts of a sample.
+func (c *Client) tails(ctx context.Context, topics []string, n, parts int64) map[string]*Tail {
 	tails := map[string]*Tail{}
 	for _, topic := range topics {
 		tails[topic] = &Tail{Bounds: map[stream.Partition]checkpoint.Bounds{}}
@@ -50,10 +55,10 @@ func (c *Client) Tails(ctx context.Context, topics []string, n int64) map[string
 	var failed map[string]error
 	if err == nil {
 		few := func(topic string) int64 { return max(TailLeast, ceilDiv(n, int64(len(tails[topic].Bounds)))) }
-		found, failed, err = c.sample(ctx, LastOf(bounds, few))
+		found, failed, err = c.sample(ctx, LastOf(bounds, few), parts)
 	}
 	if err != nil && len(topics) > 1 && ctx.Err() == nil {
-		Each(topics, func(topic string) { *tails[topic] = *c.Tails(ctx, []string{topic}, n)[topic] })
+		Each(topics, func(topic string) { *tails[topic] = *c.tails(ctx, []string{topic}, n, int64(len(topics)))[topic] })
 		return tails
 	}
 	for topic, t := range tails {

@@ -13,9 +13,9 @@ import (
 
 // This file has the one budget of the process for bytes that it has read from Kafka, and has not applied or written yet.
 //
-// Each poll and each sample is a claim on the budget, and stops growing at its share. With a budget of 128 MiB, a lone
-// reader has two claims, the poll that it decodes and the next one, so each may take 64 MiB. Those of 100 readers get
-// 650 KiB each. A batch cannot be divided, so claims can exceed their shares. If that fills the budget, the readers
+// Each poll and each sample is a claim on the budget, and stops growing at its share. With a budget of 128 MiB, each of
+// two claims may take 64 MiB, and each of 200 may take 650 KiB. A reader has two or three: the poll that it decodes, the
+// next one, and what is still being applied. A batch cannot be divided, so claims can exceed their shares. If that fills the budget, the readers
 // take turns.
 //
 // Nobody can be starved, and there is no deadlock. Small claims never wait, so a pipeline that keeps up is not delayed.
@@ -60,19 +60,26 @@ func (b *Budget) Claims() int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := time.Now()
-	maps.DeleteFunc(b.usedAt, func(_ *Claim, at time.Time) bool { return now.Sub(at) > forgottenAfter })
+	maps.DeleteFunc(b.usedAt, func(_ *Claim, at time.Time) bool { return now.Sub(at).Abs() > forgottenAfter })
 	return int64(len(b.usedAt) + len(b.waiting))
 }
 
 // Share returns how many bytes a claim may have at present.
 func (b *Budget) Share() int64 { return max(b.size()/max(b.Claims(), 2), SmallClaim) }
 
+// HasWaiters reports whether a claim is waiting for its turn.
+func (b *Budget) HasWaiters() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(b.waiting) > 0
+}
+
 // isFull reports whether the claims that have been used lately leave no room. The caller holds mu.
 func (b *Budget) isFull() bool {
 	now := time.Now()
 	taken := int64(0)
 	for c, at := range b.usedAt {
-		if now.Sub(at) <= blocksFor {
+		if now.Sub(at).Abs() <= blocksFor {
 			taken += c.Bytes()
 		}
 	}
@@ -81,9 +88,10 @@ func (b *Budget) isFull() bool {
 
 // Claim is a part of a budget. It is safe for concurrent use.
 type Claim struct {
-	budget *Budget
-	bytes  atomic.Int64
-	share  atomic.Int64 // the share when the claim was last counted; a small claim has no limit
+	budget  *Budget
+	bytes   atomic.Int64
+	hadTurn atomic.Bool
+	share   atomic.Int64 // the share when the claim was last counted; a small claim has no limit
 }
 
 // Claim returns a claim without any bytes.
@@ -117,9 +125,9 @@ func (c *Claim) Add(n int64) {
 	c.share.Store(b.Share())
 }
 
-// AwaitTurn waits until the other claims leave room for this one, or until ctx ends.
+// AwaitTurn waits until the other claims leave room for this one, or until ctx ends. A claim waits only once.
 func (c *Claim) AwaitTurn(ctx context.Context) {
-	if c.Bytes() < SmallClaim {
+	if c.hadTurn.Swap(true) || c.Bytes() < SmallClaim {
 		return
 	}
 	b := c.budget
@@ -134,6 +142,7 @@ func (c *Claim) AwaitTurn(ctx context.Context) {
 	}
 	b.waiting = slices.DeleteFunc(b.waiting, func(other *Claim) bool { return other == c })
 	b.usedAt[c] = time.Now()
+	c.hadTurn.Store(ctx.Err() == nil)
 }
 
 // Release gives the bytes back. It may be called more than once, and on nil.

@@ -54,6 +54,10 @@ func (s *Sample) decode(ctx context.Context, registries Registries, all, recent 
 			continue
 		}
 		s.records++
+		if err := records.CheckSize(r); err != nil {
+			why = unreadable(err.Error())
+			continue
+		}
 		d, err := decodeRegistered(ctx, registries, r, unknown)
 		if errors.As(err, new(unreadable)) {
 			if plain, ok := decodeSchemaless(r); ok {
@@ -134,7 +138,7 @@ func decodeRegistered(ctx context.Context, registries Registries, r *kgo.Record,
 		return d, unreadable(fmt.Sprintf("they seem to be from Kafka's %s. %s", serializers, format.PrimitiveRemedy))
 	}
 	if _, _, err := framing.Split(ctx, r.Value, r.Headers); err != nil {
-		return d, unknownFormat(r.Value, err) // no registry is needed, so it may be down
+		return d, unknownFormat(r.Value) // no registry is needed, so it may be down
 	}
 	client, err := registries(d.registry)
 	if err != nil {
@@ -179,10 +183,7 @@ func schemaOf(ctx context.Context, client *registry.Client, name, topic string, 
 	return schema, err
 }
 
-func unknownFormat(value []byte, framing error) error {
-	if len(value) > format.MaxValue {
-		return unreadable(framing.Error())
-	}
+func unknownFormat(value []byte) error {
 	known := ""
 	for _, f := range formats.All {
 		if f.Schemaless != nil {

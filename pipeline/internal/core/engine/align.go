@@ -67,7 +67,7 @@ func (s *shard) allowedLead(p *partition, inBacklog bool) (far, near uint64) {
 func (s *shard) align(now int64, r *Request) {
 	crowded := s.store.Crowded()
 	roomy := s.store.Roomy()
-	if !crowded && !s.anyPaused {
+	if !crowded && !s.anyPaused && s.pending.ready {
 		return
 	}
 	s.anyPaused = false
@@ -76,13 +76,14 @@ func (s *shard) align(now int64, r *Request) {
 	for _, p := range s.partitions {
 		far, near := s.allowedLead(p, inBacklog)
 		lead := p.aheadOf(slowest)
+		hoardsLetters := s.hoardsLetters(p)
 		switch {
-		case p.flow.paused && (roomy || lead <= near):
+		case p.flow.paused && !hoardsLetters && (roomy || lead <= near):
 			p.flow.paused = false
 			p.idle.activeSince = now // It could not bring records while it was paused, so any silence begins now.
 			s.changed = true
 			r.Resume = append(r.Resume, p.ID)
-		case crowded && lead > far && s.mayPause(p, now):
+		case (hoardsLetters || crowded && lead > far) && s.mayPause(p, now):
 			p.flow.paused = true
 			s.changed = true
 			r.Pause = append(r.Pause, p.ID)
@@ -91,6 +92,12 @@ func (s *shard) align(now int64, r *Request) {
 			s.anyPaused = true
 		}
 	}
+}
+
+// hoardsLetters reports whether a partition has more than its part of the memory for dead letters, while its shard cannot
+// commit them, as during the replay of another partition.
+func (s *shard) hoardsLetters(p *partition) bool {
+	return !s.pending.ready && p.uncommitted.letterBytes > s.letterLimit.Bytes/int64(len(s.partitions))
 }
 
 // hasLongBacklogAt reports whether a partition with the given watermark has more than statesAhead offsets left to read.

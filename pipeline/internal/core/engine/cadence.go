@@ -151,7 +151,8 @@ func (size *Size) shouldCommitAgain() bool {
 }
 
 // enoughPending reports whether a commit is urgent because many results and dead letters wait, or because it would free
-// many group states. Both thresholds rise with the cost of a commit. That of the memory of dead letters does not.
+// many group states. Both thresholds rise with the cost of a commit. It is urgent too if dead letters exceed
+// their limit on memory.
 func (size *Size) enoughPending() bool {
 	pending := &size.pending
 	if pending.letterBytes > size.letterLimit.Bytes {

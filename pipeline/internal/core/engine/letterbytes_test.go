@@ -17,7 +17,7 @@ func TestLargeDeadLettersAreCommittedByTheirBytes(t *testing.T) {
 	for range 20 {
 		var buffer records.Buffer
 		buffer.Reserve(1)
-		bad := &kgo.Record{Topic: id.Topic, Offset: r.ends[id], Value: make([]byte, 2*format.MaxValue)}
+		bad := &kgo.Record{Topic: id.Topic, Offset: r.ends[id], Value: make([]byte, format.MaxValue)}
 		r.must(r.serde.Decode(t.Context(), id, []*kgo.Record{bad}, &buffer))
 		r.ends[id]++
 		r.fetch.Batches = buffer.Batches

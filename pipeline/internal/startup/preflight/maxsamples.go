@@ -170,7 +170,8 @@ func (c *check) findDailyRates(ctx context.Context, histories map[stream.Partiti
 
 // probe reads earlier records, until the histories show where a window begins, or that it fits in max_samples.
 func (c *check) probe(ctx context.Context, usable Topics, histories map[stream.Partition]*history, length time.Duration) {
-	const rounds = 8 // These narrow a billion offsets down to within a tenth.
+	const rounds = 8           // These narrow a billion offsets down to within a tenth.
+	const mostBytes = 32 << 20 // of a round
 	for range rounds {
 		var atMost float64
 		ranges := cluster.Ranges{}
@@ -184,9 +185,18 @@ func (c *check) probe(ctx context.Context, usable Topics, histories map[stream.P
 			return
 		}
 		read := map[string][]*kgo.Record{}
-		_, _ = c.cluster.Read(ctx, 10*time.Second, maps.Clone(ranges), func(r *kgo.Record) {
+		unread := maps.Clone(ranges)
+		bytes := int64(0)
+		_, _ = c.cluster.Read(ctx, 10*time.Second, unread, func(r *kgo.Record) {
 			read[r.Topic] = append(read[r.Topic], records.CloneStart(r))
+			bytes += records.Size(r)
+			if bytes > mostBytes {
+				clear(unread)
+			}
 		})
+		if bytes > mostBytes {
+			return // The estimate stays as the earlier probes have left it.
+		}
 		found := c.densities(ctx, usable, func(topic string) []*kgo.Record { return read[topic] })
 		if len(found) == 0 {
 			return

@@ -2,6 +2,7 @@ package world
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -195,11 +196,17 @@ func (w *World) InOrder(topic string) []*kgo.Record {
 	if !list.Has(topic) {
 		return nil
 	}
-	tail := reader.Tails(ctx, []string{topic}, math.MaxInt32)[topic]
-	if tail.Err != nil {
-		w.T.Fatal(tail.Err)
+	bounds, err := reader.Bounds(ctx, []string{topic})
+	if err != nil {
+		w.T.Fatal(err)
 	}
-	return tail.Records
+	var all []*kgo.Record
+	whole := cluster.LastOf(bounds, func(string) int64 { return math.MaxInt32 })
+	failed, err := reader.Read(ctx, 10*time.Second, whole, func(r *kgo.Record) { all = append(all, records.Clone(r)) })
+	if err := cmp.Or(err, failed[topic]); err != nil {
+		w.T.Fatal(err)
+	}
+	return all
 }
 
 // SinkRegistry returns a new client of the registry for results.

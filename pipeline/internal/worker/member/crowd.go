@@ -6,16 +6,36 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/memory"
 )
 
-// This file makes a membership modest while other pipelines of the process catch up too. Spare buffers and further readers
+// This file makes a membership save memory while other pipelines of the process catch up too. Spare buffers and further readers
 // make a lone pipeline faster, but their memory is in no claim on the read budget.
 
-// claimsOfReader is how many claims a reader has at most, as a rule: the poll that it decodes, the next one, and two whose
-// chunks the worker has yet to apply.
-const claimsOfReader = 4
+// claimsOfReader is how many claims a reader adds to those of its membership: the poll that it decodes, the next one, and
+// those of its chunks.
+const claimsOfReader = 2 + chunksPerReader
 
-// isCrowded reports whether the read budget has more claims than the membership's own readers explain.
+// isCrowded reports whether the read budget has more claims than the membership can have by itself.
 func (m *Membership) isCrowded() bool {
-	return memory.ReadBudget.Claims() > claimsOfReader*max(m.readerCount.Load(), usualReaders)
+	return memory.ReadBudget.Claims() > usualChunks+claimsOfReader*m.readerCount.Load()
+}
+
+// returnChunk makes a chunk free that the worker has applied. Usually a reader then releases it, to save the worker time.
+// But that reader may be waiting for the chunk's own part of the budget.
+func (m *Membership) returnChunk(c *chunk) {
+	if memory.ReadBudget.HasWaiters() || m.isCrowded() {
+		m.releaseChunk(c)
+	}
+	m.chunkPool.put(c)
+}
+
+// releaseAllChunks gives back the membership's claims, once its readers have ended.
+func (m *Membership) releaseAllChunks() {
+	if m.workerChunk != nil {
+		m.releaseChunk(m.workerChunk)
+	}
+	for len(m.decoded) > 0 {
+		m.releaseChunk(<-m.decoded)
+	}
+	m.releaseFreeChunks()
 }
 
 // saveMemory decides whether each of the next batches gets memory of its own, which is freed with its poll.
@@ -34,16 +54,16 @@ func (r *reader) saveMemory(saves bool) {
 	}
 }
 
-// furtherReaders counts the readers of the process that are not the first of their membership, and have not caught up yet.
-var furtherReaders atomic.Int64
+// allFurtherReaders counts the readers of the process that are not the first of their membership, and have not caught up yet.
+var allFurtherReaders atomic.Int64
 
 // memoryForReaders returns the part of Go's memory limit that other memberships have not used up for further readers.
 func (m *Membership) memoryForReaders(memoryLimit int64) int64 {
-	return memoryLimit - (furtherReaders.Load()-m.furtherReaders)*readerMemory
+	return memoryLimit - (allFurtherReaders.Load()-m.furtherReaders)*readerMemory
 }
 
-// countFurtherReaders sets the membership's part of furtherReaders. The worker's goroutine calls it.
+// countFurtherReaders sets the membership's part of allFurtherReaders. The worker's goroutine calls it.
 func (m *Membership) countFurtherReaders(n int64) {
-	furtherReaders.Add(n - m.furtherReaders)
+	allFurtherReaders.Add(n - m.furtherReaders)
 	m.furtherReaders = n
 }

@@ -70,19 +70,17 @@ type fetchConditions struct {
 	shortOfMemory bool // the process is close to its memory limit
 }
 
-// next counts a poll, and returns the limits for it, which never exceed those that the client was made with, or
-// the bytes that fit into its share of the read budget.
-func (f *fetchSize) next(now fetchConditions, fitting int32) (totalBytes, partitionBytes int32) {
+// next counts a poll, and returns the limits for it, which never exceed those that the client was made with.
+func (f *fetchSize) next(now fetchConditions) (totalBytes, partitionBytes int32) {
 	justStarted := f.polls < smallPolls
 	if justStarted {
 		f.polls++
 	}
-	limit := fitting
 	switch {
 	case now.shortOfMemory:
-		limit = min(limit, tinyFetch)
+		return min(f.totalBytes, tinyFetch), min(f.partitionBytes, tinyFetch)
 	case justStarted || now.smallResults:
-		limit = min(limit, smallFetch)
+		return min(f.totalBytes, smallFetch), min(f.partitionBytes, smallFetch)
 	}
-	return min(f.totalBytes, limit), min(f.partitionBytes, limit)
+	return f.totalBytes, f.partitionBytes
 }

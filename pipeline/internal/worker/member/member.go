@@ -88,6 +88,7 @@ type Membership struct {
 	// Only the worker's goroutine uses the following fields.
 
 	readers              []*reader
+	lettersRefused       bool                             // the last commit had dead letters and has failed, and no poll has followed yet
 	furtherReaders       int64                            // its part of the process's count (crowd.go)
 	startOffsets         map[stream.Partition]startOffset // of each partition that the group has assigned to us
 	assignments          map[stream.Partition]assignment  // those of them that a reader was told to read
@@ -298,6 +299,7 @@ func (m *Membership) Close() {
 	// A reader's client belongs to the reader's goroutine, so we wait for those goroutines before we touch the clients.
 	m.wg.Wait()
 	m.countFurtherReaders(0)
+	m.releaseAllChunks()
 	for _, r := range m.readers {
 		if r.client != nil { // A reader has no client until it has begun to read its first partition.
 			m.spawn(r.client.Close) // Each client waits for its brokers, so they are closed at the same time.

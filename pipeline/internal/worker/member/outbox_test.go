@@ -19,7 +19,7 @@ func TestSmallResults(t *testing.T) {
 	defer client.Close()
 	s, size := &Membership{Pipeline: &Pipeline{}}, fetchSizeOf(client)
 	for range smallPolls {
-		if all, _ := size.next(fetchConditions{}, cluster.FetchMost); all != smallFetch {
+		if all, _ := size.next(fetchConditions{}); all != smallFetch {
 			t.Errorf("one of the first fetches has %d bytes, want %d", all, smallFetch)
 		}
 	}
@@ -35,16 +35,13 @@ func TestSmallResults(t *testing.T) {
 	} {
 		computed := 0
 		s.outboxOf(&engine.Commit{Results: c.results}, c.results, func(n int) { computed = n })
-		all, partition := size.next(fetchConditions{smallResults: s.smallResults.Load()}, cluster.FetchMost)
+		all, partition := size.next(fetchConditions{smallResults: s.smallResults.Load()})
 		if computed != c.computed || all != c.fetch || partition != 2000 {
 			t.Errorf("%v: %d computed at once and fetches of %d and %d bytes, want %d, %d and 2000", c.results, computed, all, partition, c.computed, c.fetch)
 		}
 	}
-	all, partition := size.next(fetchConditions{smallResults: true, shortOfMemory: true}, cluster.FetchMost)
+	all, partition := size.next(fetchConditions{smallResults: true, shortOfMemory: true})
 	if all != tinyFetch || partition != 2000 {
 		t.Errorf("fetches of %d and %d bytes while memory is short, want %d and 2000", all, partition, tinyFetch)
-	}
-	if all, partition = size.next(fetchConditions{}, 1000); all != 1000 || partition != 1000 {
-		t.Errorf("fetches of %d and %d bytes where only 1000 fit into the budget", all, partition)
 	}
 }

@@ -49,10 +49,7 @@ func (m *Membership) Poll(req engine.Request) (engine.Fetch, error) {
 		if testing.Testing() {
 			m.workerChunk.overwriteRecords()
 		}
-		if m.isCrowded() { // Usually a reader does this, to save the worker time. Now it may be waiting for the budget.
-			m.releaseChunk(m.workerChunk)
-		}
-		m.chunkPool.put(m.workerChunk)
+		m.returnChunk(m.workerChunk)
 		m.workerChunk = nil
 	}
 
@@ -114,9 +111,16 @@ func (m *Membership) awaitInput() map[stream.Partition]stream.End {
 		m.caughtUp()
 	}
 
+	// Too many dead letters make the worker commit after each poll. So as long as they are refused, it gets no further ones.
+	decoded := m.decoded
+	if m.lettersRefused {
+		decoded = nil
+		m.lettersRefused = false
+	}
+
 	m.pollTimer.Reset(wait)
 	select {
-	case c := <-m.decoded:
+	case c := <-decoded:
 		m.workerChunk = c
 		m.emptyPolls = 0
 	case ends := <-m.endAnswers:

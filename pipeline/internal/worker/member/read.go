@@ -157,15 +157,18 @@ func (r *reader) poll(ctx context.Context) *pollResult {
 	totalBytes, partitionBytes := r.fetchSize.next(fetchConditions{
 		smallResults:  r.smallResults.Load(),
 		shortOfMemory: shortOfMemory,
-	}, r.client.FittingFetch())
-	r.client.UpdateFetchMaxBytes(totalBytes, partitionBytes)
+	})
+	r.client.LimitFetches(totalBytes, partitionBytes)
 
+	r.client.AwaitTurn(ctx)
 	hasToWait := r.client.BufferedFetchRecords() == 0
 	fetches := r.client.PollFetches(ctx)
 	now := time.Now()
 
 	answeredAt := r.polledAt
-	r.polledAt = r.clock.At(now)
+	if ctx.Err() == nil { // A poll that was cut short may have left an earlier answer in the client.
+		r.polledAt = r.clock.At(now)
+	}
 	if hasToWait {
 		answeredAt = max(answeredAt, r.clock.At(r.Pauses.earliestAnswer(now)))
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/internal/broker/memory"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
@@ -125,7 +126,7 @@ func TestPollBombs(t *testing.T) {
 		}
 		fetches.EachRecord(func(r *kgo.Record) { n, brought = n+1, brought+int64(len(r.Value)) })
 		// A fetch may have begun before the count was reset.
-		if most := int64(2*cluster.FetchMost + cluster.MaxBatch); brought > most {
+		if most := int64(2*memory.LargestShare + cluster.MaxBatch); brought > most {
 			t.Errorf("a poll brings %d bytes, over %d", brought, most)
 		}
 	}
@@ -141,7 +142,7 @@ func TestCompressibleBacklogIsReadWithoutPauses(t *testing.T) {
 	world.InVirtualTime(t, func(t *testing.T) {
 		w := world.New(t, 12, world.TwoTopics())
 		const size = 16 << 20
-		const batches = 4 * cluster.FetchMost / size
+		const batches = 4 * memory.LargestShare / size
 		zeros := zeroBatch(size)
 		source := world.Sources[0]
 		for range batches {
