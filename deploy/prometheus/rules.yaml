@@ -49,7 +49,8 @@ groups:
               unless (aggrun_problems{code="pipeline-stopped"}
                 and on (namespace, job, pipeline) aggrun_pipeline_state{state="stopped"} == 1)
               unless (aggrun_problems{code="topics-unusable"}
-                and on (namespace, job, pipeline) aggrun_unusable_topics > 0)
+                and on (namespace, job, pipeline) aggrun_unusable_topics > 0
+                unless on (namespace, job, pipeline) aggrun_shard_state{state="paused"} == 1)
               unless (aggrun_problems{code="sink-blocked"}
                 and on (namespace, job, pipeline) aggrun_shard_state{state="stopped"} == 1)
               unless (aggrun_problems{code="export-blocked"}

@@ -289,6 +289,23 @@ tests:
                 Open the status page of the workers, or search their logs for future-records, to see what to do.
       - {alertname: AggrunProblem, eval_time: 16m}
 
+  # AggrunTopicUnusable is only about the excluded topic, so it must not hide the paused shard.
+  - name: a paused shard beside an excluded topic
+    interval: 1m
+    input_series:
+      - {series: 'aggrun_problems{job="a", instance="w1:9090", pipeline="p", code="topics-unusable", severity="error"}', values: '1x30'}
+      - {series: 'aggrun_unusable_topics{job="a", instance="w1:9090", pipeline="p"}', values: '1x30'}
+      - {series: 'aggrun_shard_state{job="a", instance="w1:9090", pipeline="p", state="paused"}', values: '1x30'}
+    alert_rule_test:
+      - alertname: AggrunProblem
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: a, pipeline: p, code: topics-unusable}
+            exp_annotations:
+              runbook_url: https://github.com/aggrun/aggrun/blob/main/docs/operations/alerts.md#aggrunproblem
+              summary: Pipeline p reports the problem topics-unusable.
+              description: Open the status page of the workers, or search their logs for topics-unusable, to see what to do.
+
   # These problems have alerts of their own, which quote them. The worker of old is a release that reports no problems.
   - name: problems that page only once
     interval: 1m
