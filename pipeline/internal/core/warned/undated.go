@@ -82,11 +82,14 @@ func (u *Undated) Pass(eventTime int64) (r Range, settled bool) {
 		return Range{}, false
 	}
 	r = u.Unsettled()
-	// A single record without an earlier neighbour is taken to be near the next one. A whole batch can reach back any time.
-	if u.Largest == stream.None && !u.waiting.Has(stream.WindowsPartial) {
-		r.From = Earlier(min(eventTime, u.firstArrival), u.Grace)
+	// A single record is taken to be near the next one. An unreadable batch may span any length of time up to its
+	// timestamp, so the next record does not narrow its range.
+	if !u.waiting.Has(stream.WindowsPartial) {
+		if u.Largest == stream.None {
+			r.From = Earlier(min(eventTime, u.firstArrival), u.Grace)
+		}
+		r.To = min(r.To, Later(eventTime, u.Grace)+1)
 	}
-	r.To = min(r.To, Later(eventTime, u.Grace)+1)
 	u.waiting = 0
 	u.Largest = eventTime
 	return r, true

@@ -131,3 +131,14 @@ func TestRejectionOf(t *testing.T) {
 		}
 	}
 }
+
+// The header of a batch proves that it has a record of 12:30, although the next record is of 12:10.
+func TestRangeOfABatchReachesItsTimestamp(t *testing.T) {
+	const minute, noon = int64(60e9), int64(12 * 3600e9)
+	u := Undated{Grace: minute, Largest: noon}
+	u.Reject(stream.WindowsPartial, noon+30*minute)
+	r, settled := u.Pass(noon + 10*minute)
+	if !settled || r.From != noon-minute || r.To != noon+30*minute+1 {
+		t.Errorf("the range is %+v, and is settled: %t", r, settled)
+	}
+}
