@@ -65,7 +65,7 @@ func (c *Client) ReadBacklogs(ctx context.Context, b Backlogs, links []stages.Li
 	failed, err := c.Read(ctx, noTimeLimit, b.stable, func(r *kgo.Record) {
 		addToBacklog(b.ByPartition[stream.Partition{Topic: r.Topic, ID: r.Partition}], r, byTopic[r.Topic].Writer)
 	})
-	maps.DeleteFunc(failed, func(_ string, err error) bool { return isUnreadable(err) }) // The worker reports such a batch.
+	maps.DeleteFunc(failed, func(_ string, err error) bool { return canStepOver(err) }) // The worker reports such a batch.
 	if err := cmp.Or(err, errors.Join(slices.Collect(maps.Values(failed))...)); err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/batchbuffers"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/memory"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -82,9 +83,9 @@ func (c *Consumer) PollFetches(ctx context.Context) kgo.Fetches {
 				if len(p.Records) > 0 && isTooLarge(p.Err) {
 					c.resumeAfter(p.Records[len(p.Records)-1])
 				}
-				offset, isUndecoded := undecodedAt(p.Err)
+				offset, isUnreadable := unreadableAt(p.Err)
 				p.Err = errorOf(*p)
-				if c.stepsOver && isUndecoded && p.Err != nil {
+				if c.stepsOver && isUnreadable && p.Err != nil {
 					c.stepOver(ctx, topic.Topic, p, offset)
 				}
 			}
@@ -96,7 +97,12 @@ func (c *Consumer) PollFetches(ctx context.Context) kgo.Fetches {
 // resumeAfter makes kgo fetch a partition again, which it stops doing at a batch beyond MaxBatch.
 func (c *Consumer) resumeAfter(last *kgo.Record) {
 	next := kgo.EpochOffset{Epoch: last.LeaderEpoch, Offset: last.Offset + 1}
-	c.SetOffsets(map[string]map[int32]kgo.EpochOffset{last.Topic: {last.Partition: next}})
+	c.resumeAt(stream.Partition{Topic: last.Topic, ID: last.Partition}, next)
+}
+
+// resumeAt makes kgo continue a partition at an offset.
+func (c *Consumer) resumeAt(id stream.Partition, next kgo.EpochOffset) {
+	c.SetOffsets(map[string]map[int32]kgo.EpochOffset{id.Topic: {id.ID: next}})
 }
 
 // isTooLarge reports whether err is about a batch beyond MaxBatch.

@@ -86,19 +86,19 @@ func (d *Decompressor) backoff(failures int) time.Duration {
 // errorOf returns the error of a fetched partition that its reader has to act on.
 func errorOf(p kgo.FetchPartition) error {
 	isCorrupt := errors.Is(p.Err, retry.ErrCorrupt)
-	_, isUndecoded := undecodedAt(p.Err)
+	_, isUnreadable := unreadableAt(p.Err)
 	large, isLarge := errors.AsType[*kgo.ErrDecompressTooLarge](p.Err)
 	switch {
 	case errors.Is(p.Err, ErrEnough):
 		return nil // The next fetch brings what was left.
-	case (isCorrupt || isUndecoded) && len(p.Records) > 0:
+	case (isCorrupt || isUnreadable) && len(p.Records) > 0:
 		return nil // The records before the batch are good, and the next fetch fails again.
 	case isCorrupt:
 		return errors.Unwrap(p.Err) // kgo's outer error advises a call of SetOffsets, which users cannot make.
 	case isLarge: // No reader can get past this batch by trying again.
 		return StopFor(p.Err, "topic %s, partition %d, offset %d: a batch of records is larger than %d MiB once it is "+
 			"decompressed, and is not read", large.Topic, large.Partition, large.Offset, MaxBatch>>20)
-	case isUndecoded: // For example, the batch fails its checksum.
+	case isUnreadable: // For example, the batch fails its checksum.
 		return retry.Because(retry.ErrCorrupt, errors.Unwrap(p.Err))
 	}
 	return p.Err

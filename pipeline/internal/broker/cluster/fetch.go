@@ -128,6 +128,8 @@ type fetcher struct {
 	from    map[stream.Partition]int64
 	bytes   int32
 	batches *Decompressor
+	// keepsControl makes control records a part of the result.
+	keepsControl bool
 
 	found    map[stream.Partition]Fetched
 	received int // in bytes
@@ -207,7 +209,7 @@ func (f *fetcher) ask(ctx context.Context, node int32, ids []stream.Partition, r
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			id := stream.Partition{Topic: topic.Topic, ID: p.Partition}
-			part, err := recordsIn(&p, id, f.from[id], f.batches)
+			part, err := f.recordsIn(&p, id)
 			if err != nil {
 				return fetchAnswer{}, Denied(err, fmt.Sprintf("read partition %d of topic %s", id.ID, id.Topic))
 			}
@@ -223,9 +225,11 @@ func (f *fetcher) ask(ctx context.Context, node int32, ids []stream.Partition, r
 	return answer, nil
 }
 
-func recordsIn(p *kmsg.FetchResponseTopicPartition, id stream.Partition, from int64, batches *Decompressor) (Fetched, error) {
-	options := kgo.ProcessFetchPartitionOpts{Topic: id.Topic, Partition: id.ID, Offset: from, IsolationLevel: kgo.ReadCommitted()}
-	processed, next := kgo.ProcessFetchPartition(options, p, batches, nil)
+func (f *fetcher) recordsIn(p *kmsg.FetchResponseTopicPartition, id stream.Partition) (Fetched, error) {
+	options := kgo.ProcessFetchPartitionOpts{
+		Topic: id.Topic, Partition: id.ID, Offset: f.from[id], IsolationLevel: kgo.ReadCommitted(), KeepControlRecords: f.keepsControl,
+	}
+	processed, next := kgo.ProcessFetchPartition(options, p, f.batches, nil)
 	return Fetched{Records: processed.Records, Next: next}, describeUnreadable(id, p, processed)
 }
 

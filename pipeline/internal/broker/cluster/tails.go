@@ -64,7 +64,7 @@ func (c *Client) tails(ctx context.Context, topics []string, n, parts int64) map
 	for topic, t := range tails {
 		t.Records = found[topic]
 		// A sample can do without a batch that cannot be read. The worker reports it.
-		if t.Err = failed[topic]; t.Err == nil || isUnreadable(t.Err) {
+		if t.Err = failed[topic]; t.Err == nil || canStepOver(t.Err) {
 			t.Err = err
 		}
 	}

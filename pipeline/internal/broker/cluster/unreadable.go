@@ -19,9 +19,9 @@ import (
 // refetchLimit limits the time for that second fetch.
 const refetchLimit = 10 * time.Second
 
-// undecodedAt returns the offset of the batch that an error of kgo is about. ok is false if it is about something else.
+// unreadableAt returns the offset of the batch that an error of kgo is about. ok is false if it is about something else.
 // Unless the batch is too large, kgo has the offset only in the text of the error.
-func undecodedAt(err error) (offset int64, ok bool) {
+func unreadableAt(err error) (offset int64, ok bool) {
 	if err == nil || errors.Is(err, ErrEnough) {
 		return 0, false
 	}
@@ -36,23 +36,28 @@ func undecodedAt(err error) (offset int64, ok bool) {
 // after it. The stand-in is the only record of its partition in that poll. Otherwise such a batch is an error.
 func (c *Consumer) StepOver() { c.stepsOver = true }
 
-// stepOver gives p a stand-in in place of its error, if the batch at an offset cannot be read at the second attempt either.
+// stepOver fetches the batch at an offset again, and replaces the error of p with the records that it gets. If the batch
+// cannot be read at this attempt either, p gets a stand-in.
 func (c *Consumer) stepOver(ctx context.Context, topic string, p *kgo.FetchPartition, offset int64) {
 	// The end of ctx only cuts a poll short, and must not turn the batch back into an error.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), refetchLimit)
 	defer cancel()
-	err := refetch(ctx, &Client{client: c.Client}, stream.Partition{Topic: topic, ID: p.Partition}, offset)
+	id := stream.Partition{Topic: topic, ID: p.Partition}
+	fetched, err := refetch(ctx, &Client{client: c.Client}, id, offset)
 	if batch, ok := errors.AsType[*records.UnreadableBatch](err); ok {
-		p.Records = []*kgo.Record{batch.StandIn()}
-		p.Err = nil
-		c.resumeAfter(p.Records[0])
+		fetched = Fetched{Records: []*kgo.Record{batch.StandIn()}, Next: batch.Last + 1}
 	} else if err != nil {
 		p.Err = err // If it will pass, the caller tries again.
 	}
+	if fetched.Next > offset {
+		p.Records = fetched.Records
+		p.Err = nil
+		c.resumeAt(id, kgo.EpochOffset{Epoch: NoEpoch, Offset: fetched.Next})
+	}
 }
 
-// isUnreadable reports whether err is about a batch that cannot be read, but can be stepped over.
-func isUnreadable(err error) bool { return errors.As(err, new(*records.UnreadableBatch)) }
+// canStepOver reports whether err is about a batch that cannot be read, but whose end is known.
+func canStepOver(err error) bool { return errors.As(err, new(*records.UnreadableBatch)) }
 
 // firstOffsetOf returns the offset of a record, or the first one of the batch for which it stands in.
 func firstOffsetOf(r *kgo.Record) int64 {
@@ -62,36 +67,40 @@ func firstOffsetOf(r *kgo.Record) int64 {
 	return r.Offset
 }
 
-// refetch fetches a partition from an offset, and returns only the error.
-func refetch(ctx context.Context, c *Client, id stream.Partition, offset int64) error {
+// refetch fetches a partition from its leader, beginning at an offset. Like a Consumer, it keeps control records.
+func refetch(ctx context.Context, c *Client, id stream.Partition, offset int64) (Fetched, error) {
 	leaders, err := c.LeadersOf(ctx, []string{id.Topic})
-	if err != nil || int(id.ID) >= len(leaders[id.Topic].Nodes) {
-		return err
+	topic := leaders[id.Topic]
+	if err != nil || int(id.ID) >= len(topic.Nodes) {
+		return Fetched{}, err
 	}
 	batches, err := NewDecompressor()
 	if err != nil {
-		return err
+		return Fetched{}, err
 	}
-	_, err = c.Fetch(ctx, leaders[id.Topic], map[stream.Partition]int64{id: offset}, FetchBytes, batches)
-	return err
+	defer func() { batches.Polled().Release() }()
+	f := fetcher{
+		client: c.client, pauses: &c.pauses, topic: topic, from: map[stream.Partition]int64{id: offset},
+		bytes: FetchBytes, batches: batches, keepsControl: true,
+	}
+	answer, err := f.ask(ctx, topic.Nodes[id.ID], []stream.Partition{id}, "", 0)
+	return answer.found[id], err
 }
 
 // describeUnreadable is errorOf for a partition whose response is at hand. If the error is about the first batch of the
 // response, and that batch can be stepped over, it is a *records.UnreadableBatch.
 func describeUnreadable(id stream.Partition, response *kmsg.FetchResponseTopicPartition, processed kgo.FetchPartition) error {
-	const lengthEnd = 8 + 4 // The length of a batch leaves out its first offset and the length itself.
 	err := errorOf(processed)
-	offset, isUndecoded := undecodedAt(processed.Err)
+	offset, isUnreadable := unreadableAt(processed.Err)
 	var header kmsg.RecordBatch
-	if err == nil || !isUndecoded || header.ReadFrom(response.RecordBatches) != nil || header.Magic != 2 {
+	if err == nil || !isUnreadable || header.ReadFrom(response.RecordBatches) != nil || header.Magic != 2 {
 		return err
 	}
 
-	// The header may be what is damaged, so the batch must not reach into the next one, or beyond the end of the log.
+	// The header may be what is damaged, so the start of the next batch is a better guide to the end of this one.
 	end := min(header.FirstOffset+int64(header.LastOffsetDelta)+1, response.HighWatermark)
-	nextAt := lengthEnd + int(header.Length)
-	if nextAt > lengthEnd && nextAt+8 <= len(response.RecordBatches) {
-		end = min(end, int64(binary.BigEndian.Uint64(response.RecordBatches[nextAt:])))
+	if next := nextBatchOffset(response.RecordBatches, header.Length); header.FirstOffset < next && next <= response.HighWatermark {
+		end = next
 	}
 	if end <= max(offset, header.FirstOffset) {
 		return err
@@ -103,4 +112,18 @@ func describeUnreadable(id stream.Partition, response *kmsg.FetchResponseTopicPa
 		err = fmt.Errorf("topic %s, partition %d, offset %d: a batch of records is damaged (%w)", id.Topic, id.ID, header.FirstOffset, err)
 	}
 	return &records.UnreadableBatch{Partition: id, First: header.FirstOffset, Last: end - 1, Timestamp: time.UnixMilli(header.MaxTimestamp), Cause: err}
+}
+
+// nextBatchOffset returns the first offset of the second of some batches, or None if its header is not there. length is
+// the length field of the first batch.
+func nextBatchOffset(batches []byte, length int32) int64 {
+	const (
+		lengthEnd = 8 + 4         // The length of a batch leaves out its first offset and the length itself.
+		magicAt   = lengthEnd + 4 // The leader epoch comes between the length and the magic byte.
+	)
+	nextAt := lengthEnd + int(length)
+	if length <= 0 || nextAt+magicAt >= len(batches) || batches[nextAt+magicAt] != 2 {
+		return stream.None
+	}
+	return int64(binary.BigEndian.Uint64(batches[nextAt:]))
 }

@@ -35,12 +35,17 @@ func TestOffsetsOfADamagedBatch(t *testing.T) {
 		"from its first record":        {emptyBatch(10, 19, true), 10, 19},
 		"from its middle":              {emptyBatch(10, 19, true), 15, 19},
 		"it reaches into the next one": {slices.Concat(emptyBatch(10, 25, true), emptyBatch(20, 29, false)), 10, 19},
+		"it ends before the next one":  {slices.Concat(emptyBatch(10, 12, true), emptyBatch(20, 29, false)), 10, 19},
+		"the next one is cut off":      {slices.Concat(emptyBatch(10, 12, true), emptyBatch(20, 29, false)[:20]), 15, 19},
+		"no batch follows its end":     {slices.Concat(emptyBatch(10, 19, true), []byte(strings.Repeat("\x02", 40))), 10, 19},
 		"it reaches beyond the log":    {emptyBatch(10, 1000, true), 10, 29},
 		"it ends before it begins":     {emptyBatch(10, 5, true), 10, 0},
 		"it is cut off":                {emptyBatch(10, 19, true)[:40], 10, 0},
 	} {
 		response := &kmsg.FetchResponseTopicPartition{HighWatermark: 30, RecordBatches: c.response}
-		_, err := recordsIn(response, stream.Partition{Topic: "a.b"}, c.from, &Decompressor{Decompressor: kgo.DefaultDecompressor()})
+		id := stream.Partition{Topic: "a.b"}
+		f := fetcher{from: map[stream.Partition]int64{id: c.from}, batches: &Decompressor{Decompressor: kgo.DefaultDecompressor()}}
+		_, err := f.recordsIn(response, id)
 		if err == nil || strings.Contains(err.Error(), "SetOffsets") {
 			t.Fatalf("%s: the error is %v", name, err)
 		}
