@@ -50,6 +50,7 @@ type partState int
 const (
 	silentWaited partState = iota
 	slowWaited
+	paused
 	blocked
 	replaying
 	catchingUp
@@ -62,8 +63,8 @@ const (
 
 func (s partState) String() string {
 	return [...]string{
-		"no new records, delaying windows", "slowest, delaying windows", "blocked by its sink", "restoring open windows",
-		"catching up", "waiting for spans", "idle", "paused until the others catch up", "no new records", "up to date",
+		"no new records, delaying windows", "slowest, delaying windows", "paused after an error", "blocked by its sink",
+		"restoring open windows", "catching up", "waiting for spans", "idle", "paused until the others catch up", "no new records", "up to date",
 	}[s]
 }
 
@@ -135,6 +136,8 @@ func (s *standing) stateOf(shard *pipeline.ShardStatus, q *pipeline.PartitionSta
 	late := s.behind(q.Watermark, now) > dashboard.BehindAfter
 	reads := s.lagOf(q) > 0 && late
 	switch {
+	case shard.Stopped.IsPaused():
+		return paused
 	case shard.Stopped.Reason != "":
 		return blocked
 	case q.Applied < q.Committed:

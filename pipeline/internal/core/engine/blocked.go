@@ -74,7 +74,7 @@ type Stopped struct {
 	Topics string // the source topics of a paused shard in words, or "" if it is blocked by its sink
 }
 
-// IsPaused reports whether the shard has a trouble of its own, and is not retried.
+// IsPaused reports whether the shard is paused because of its source or of max_samples, and so is not retried.
 func (s Stopped) IsPaused() bool { return s.Topics != "" }
 
 // sinkBackoff is the state of a blocked shard. The copies of the shard in all window sizes share one.
@@ -88,15 +88,14 @@ type sinkBackoff struct {
 	ofPartials   bool   // the last refusal was of partial results, not of final ones
 }
 
-// Stopped lists the blocked shards, and then the paused ones that have been released.
+// Stopped lists the shards that are blocked or paused. Those that have been released come last.
 func (w *Worker) Stopped() []Stopped {
 	size := w.firstSize() // All sizes are blocked together, so one of them is enough.
-	if size.pending.blockedShards == 0 && len(size.released) == 0 {
-		return nil
-	}
 	var all []Stopped
 	for _, s := range size.shards {
-		if s.blocked != nil {
+		if s.paused != nil {
+			all = append(all, s.paused.stopped)
+		} else if s.blocked != nil {
 			all = append(all, s.blocked.stopped())
 		}
 	}

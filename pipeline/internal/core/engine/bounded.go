@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
@@ -132,8 +133,15 @@ func (w *Worker) onlyBlockedLeft(size *Size) bool {
 	return size.allRead() && !w.anyShard(func(s *shard) bool { return s.blocked == nil && !s.finished() })
 }
 
+// OnlyPausedLeft reports whether a bounded run has paused shards, and has finished all others that are not blocked. Such
+// a run never finishes, so this is the time for its revision runs.
+func OnlyPausedLeft(w *Worker) bool {
+	return len(w.firstSize().released) > 0 && w.onlyBlockedLeft(w.firstSize())
+}
+
 // stopIfOnlyBlockedLeft ends a bounded run with an error when everything else is done, and each blocked shard has been
-// refused once more since then. Paused shards count as blocked ones that get no last try.
+// refused once more since then. Paused shards count as blocked ones that get no last try, and wait for the revisions
+// of the others.
 //
 // It runs after a poll and before the commits, so that it knows the latest assignment. While a commit waits, other
 // members may give up shards that this worker then has to process.
@@ -141,12 +149,14 @@ func (w *Worker) stopIfOnlyBlockedLeft(size *Size) error {
 	if size.pending.blockedShards+len(size.released) == 0 || !w.onlyBlockedLeft(size) {
 		return nil
 	}
-	var problems []any
+	var problems []string
+	var causes []any
 	for _, paused := range w.releasedShards() {
-		if !paused.bounded || slices.ContainsFunc(w.sizes, (*Size).awaitsSnapshot) {
+		if !paused.bounded || slices.ContainsFunc(w.sizes, (*Size).awaitsSnapshot) || w.anyShard((*shard).needsRevision) {
 			return nil
 		}
-		problems = append(problems, paused.stopped.Shard, paused.cause)
+		problems = append(problems, "results for "+paused.stopped.Shard+": "+paused.stopped.Reason)
+		causes = append(causes, paused.cause)
 	}
 	for _, s := range size.shards {
 		if s.blocked == nil {
@@ -157,9 +167,9 @@ func (w *Worker) stopIfOnlyBlockedLeft(size *Size) error {
 			return nil
 		}
 		// refusedShard is the copy of the shard, in this or another size, whose results were refused.
-		problems = append(problems, s.blocked.refusedShard.name, s.blocked.reason)
+		problems = append(problems, "results for "+s.blocked.refusedShard.name+": "+s.blocked.reason)
 	}
-	// The causes stay arguments of their own, so that the settings which they recommend are kept.
-	list := strings.TrimPrefix(strings.Repeat("; results for %s: %v", len(problems)/2), "; ")
-	return stream.Stopf(list+". Everything else is committed and no record is lost, so fix this and run the pipeline again", problems...)
+	stop := stream.Stopf("%s. Everything else is committed and no record is lost, so fix this and run the pipeline again",
+		strings.Join(problems, "; "))
+	return advice.Attach(stop, advice.In(causes...)) // This keeps the settings that a cause recommends.
 }

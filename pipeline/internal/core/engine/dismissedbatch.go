@@ -18,17 +18,17 @@ import (
 func pseudoSchema(bad *stream.BadRecord) int32 { return math.MinInt32 + int32(bad.Offset%(1<<30)) }
 
 // noteSteppedOver lists a batch, and reports whether it was not listed before.
-func (p *partition) noteSteppedOver(bad *stream.BadRecord) (isNews bool) {
-	isNews = !p.replay.unknownSchemas.Refused(pseudoSchema(bad), bad.Offset)
+func (p *partition) noteSteppedOver(bad *stream.BadRecord) (isNew bool) {
+	isNew = !p.replay.unknownSchemas.Refused(pseudoSchema(bad), bad.Offset)
 	p.replay.unknownSchemas.Add(pseudoSchema(bad), bad.Offset)
-	return isNews
+	return isNew
 }
 
 // stepOver is called for a batch whose records the windows would have got. If they have counted before, they may have
 // been in any open window up to the largest event time of the commit.
 func (s *shard) stepOver(p *partition, bad *stream.BadRecord) {
-	isNews := p.noteSteppedOver(bad)
-	if isNews && bad.FirstOffset() < p.offsets.committed && !p.warnings.reevaluates {
+	isNew := p.noteSteppedOver(bad)
+	if isNew && bad.FirstOffset() < p.offsets.committed && !p.warnings.reevaluates {
 		s.warn(p, warned.Before(stream.WindowsPartial, warned.Later(p.progress.largestTime, 1)))
 	}
 }
@@ -42,8 +42,8 @@ func (d *dedupWork) stepOverEarlier(bad *stream.BadRecord) (hasLostRows bool) {
 			hasLostRows = false
 			continue
 		}
-		isNews := p.noteSteppedOver(bad)
-		hasLostRows = hasLostRows && isNews
+		isNew := p.noteSteppedOver(bad)
+		hasLostRows = hasLostRows && isNew
 	}
 	return hasLostRows
 }

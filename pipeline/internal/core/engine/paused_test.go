@@ -45,6 +45,10 @@ func TestPausedShardThroughRebalances(t *testing.T) {
 
 	at := c.next[azimuth]
 	c.batches = []stream.Batch{{Partition: azimuth, Next: at + 1, Bad: []stream.BadRecord{{Offset: at, Kind: stream.BadBatch, Reason: "damaged"}}}}
+	c.steps(t, w, 100*time.Millisecond)
+	if stopped := w.Stopped(); len(stopped) != 1 || !stopped[0].IsPaused() {
+		t.Errorf("right after the pause, the stopped shards are %+v", stopped)
+	}
 	run(1)
 	if got := w.Totals()[azimuth].Aggregated; got != at {
 		t.Errorf("%d records of the paused shard are committed, want the %d before the batch", got, at)

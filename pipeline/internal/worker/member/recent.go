@@ -27,7 +27,7 @@ func (cur *cursor) copyRecent(f kgo.FetchTopicPartition) (last []*kgo.Record) {
 	}
 	from := max(len(f.Records)-cluster.TailLeast, 0) // TailLeast is 16.
 	for _, rec := range f.Records[from:] {
-		if !rec.Attrs.IsControl() {
+		if !rec.Attrs.IsControl() && records.StandsFor(rec) == nil {
 			last = append(last, records.CloneStart(rec))
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -27,6 +28,8 @@ type troubled struct {
 	start time.Time // a whole hour, at which the test begins
 	// damages makes the brokers change a byte of each batch from putFragile, as a bad disk would.
 	damages atomic.Bool
+	// heals ends the damage after the first response that has it.
+	heals atomic.Bool
 }
 
 var badPartition = stream.Partition{Topic: "t-bad"}
@@ -36,7 +39,7 @@ func newTroubled(t *testing.T) *troubled {
 	w.damages.Store(true)
 	listen := kfake.ListenFn(func(network, address string) (net.Listener, error) {
 		listener, err := world.NetworkOf(t).Listen(network, address)
-		return damagingListener{listener, &w.damages}, err
+		return damagingListener{listener, w}, err
 	})
 	w.World = world.NewGuarded(t, 1, map[string]int32{"t-good": 1, "t-bad": 1}, nil, listen)
 	return w
@@ -44,21 +47,22 @@ func newTroubled(t *testing.T) *troubled {
 
 type damagingListener struct {
 	net.Listener
-	damages *atomic.Bool
+	world *troubled
 }
 
 func (l damagingListener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
-	return damagingConn{conn, l.damages}, err
+	return damagingConn{conn, l.world}, err
 }
 
 type damagingConn struct {
 	net.Conn
-	damages *atomic.Bool
+	world *troubled
 }
 
 func (c damagingConn) Write(response []byte) (int, error) {
-	if c.damages.Load() {
+	if c.world.damages.Load() && bytes.Contains(response, []byte("FRAGILE")) {
+		c.world.damages.Store(!c.world.heals.Load())
 		response = bytes.ReplaceAll(response, []byte("FRAGILE"), []byte("FRAGILF"))
 	}
 	return c.Conn.Write(response)
@@ -159,6 +163,43 @@ func TestUnreadableBatchPausesOnlyItsShard(t *testing.T) {
 	}
 }
 
+// The second fetch brings an intact copy, as it does from the leader if only a follower is damaged.
+func TestIntactCopyOfABatchIsRead(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := newTroubled(t)
+		w.heals.Store(true)
+		p := program.LaunchSpec(w.World, troubledSpec("", countPerMinute))
+		defer p.Stop()
+		w.play(0, 100, "t-good", "t-bad")
+		w.play(100, 130, "t-good")
+		w.putFragile(100, 130)
+		w.play(130, 260, "t-good", "t-bad")
+
+		time.Sleep(2 * time.Second)
+		w.wantResults("t-bad", "6 6 6 6")
+		w.WantNoLog(p.Log.String(), "group-rejoined")
+		w.WantNoLog(p.Log.String(), "is paused")
+	})
+}
+
+func TestBatchRunRevisesTheHealthyTopicBeforeItFails(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
+		text := troubledSpec("", countPerMinute+", updates: {topic: '{sink}-updates', revise: 1h}")
+		w := newTroubled(t)
+		w.play(0, 100, "t-good", "t-bad")
+		program.MustRun(w.World, text, program.KeepOpen)
+		w.PutTexts("t-good", 0, w.start.Add(5*time.Second), meterReading(5))
+		w.play(100, 140, "t-good")
+		w.putFragile(100, 130)
+
+		for range 2 { // The second run finds nothing left to revise.
+			_, err := program.RunWith(w.World, text, program.KeepOpen)
+			w.WantLog(fmt.Sprint(err), "topic t-bad, partition 0, offset 10", "Everything else is committed")
+			w.wantResults("t-good-updates", "6 6 7")
+		}
+	})
+}
+
 func TestBatchRunFailsAfterTheHealthyTopicIsDone(t *testing.T) {
 	world.InVirtualTime(t, func(t *testing.T) {
 		w := newTroubled(t)
@@ -234,5 +275,27 @@ func TestPausedShardSavesItsOpenWindows(t *testing.T) {
 		program.MustRun(w.World, troubledSpec("", settings+"1000"))
 		w.wantResults("t-good", "7")
 		w.wantResults("t-bad", "307")
+	})
+}
+
+// The second minute of t-bad needs the batch, so the second stage must not write that minute with t-good alone.
+func TestSecondStageWaitsForAPausedShard(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
+		const second = "pipelines: {q: {source: {topics: 'out-t-*', format: json}, sink: out-total, window: 1m, aggregates: {n: sum(n)}}}"
+		w := newTroubled(t)
+		live := func(c *kafka.Config) {
+			c.Timing = kafka.Timing{}
+			c.Registries = nil
+		}
+		p := program.Launch(w.World, live, testkit.Parsed(t, troubledSpec("", countPerMinute)), testkit.Parsed(t, second))
+		defer p.Stop()
+		w.play(0, 100, "t-good", "t-bad")
+		w.play(100, 130, "t-good")
+		w.putFragile(100, 130)
+		w.play(130, 610, "t-good")
+
+		time.Sleep(15 * time.Second)
+		w.wantResults("t-good", "6 6 6 6 6 6 6 6 6 6")
+		w.wantResults("total", "6 6")
 	})
 }

@@ -236,7 +236,7 @@ func (p *preparer) discover(ctx context.Context) (added []string, err error) {
 func (p *preparer) exclude(topics preflight.Topics) {
 	err := topics.Err()
 	p.watch.LeavesOut(len(topics), err)
-	p.unreadTopics.replace(&p.unreadTopics.excluded, unusable(topics))
+	p.unreadTopics.setExcluded(unusable(topics))
 }
 
 // unusable returns a finding for each excluded topic. Those that are excluded only because they share a sink with

@@ -245,7 +245,7 @@ func (r *reporter) reportBlocked(stopped []engine.Stopped) {
 		byCode[f.Code] = append(byCode[f.Code], f)
 	}
 	r.board.Set(finding.SinkBlocked, byCode[finding.SinkBlocked]...)
-	r.unread.replace(&r.unread.paused, byCode[finding.TopicsUnusable])
+	r.unread.setPaused(byCode[finding.TopicsUnusable])
 }
 
 func (r *reporter) reportSymptoms(w *engine.Worker) {

@@ -69,7 +69,7 @@ func (v *reviser) revise(ctx context.Context, w *engine.Worker) (busy bool, err 
 	if v.running != nil {
 		return true, v.attendRevisionRun(w)
 	}
-	if len(v.round) == 0 && (v.cfg.UntilEnd && w.Finished() || !v.cfg.UntilEnd && !time.Now().Before(v.next)) {
+	if len(v.round) == 0 && v.isRoundDue(w) {
 		v.round, v.began, v.worked, v.next = engine.Unrevised(w), time.Now(), 0, time.Now().Add(lookEvery)
 	}
 	for ; len(v.round) > 0 && v.running == nil; v.round = v.round[1:] {
@@ -78,6 +78,14 @@ func (v *reviser) revise(ctx context.Context, w *engine.Worker) (busy bool, err 
 		}
 	}
 	return v.running != nil, nil
+}
+
+// isRoundDue reports whether the next round may begin. Under --until-end, it waits until the worker has done all it can.
+func (v *reviser) isRoundDue(w *engine.Worker) bool {
+	if v.cfg.UntilEnd {
+		return w.Finished() || engine.OnlyPausedLeft(w)
+	}
+	return !time.Now().Before(v.next)
 }
 
 func (v *reviser) beginRevisionRun(ctx context.Context, revision engine.Revision) *revisionRun {

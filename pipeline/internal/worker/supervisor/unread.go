@@ -18,10 +18,21 @@ type unreadTopics struct {
 	paused   []finding.Finding // the shards that the worker has paused
 }
 
-// replace replaces one of the two lists.
-func (u *unreadTopics) replace(list *[]finding.Finding, found []finding.Finding) {
+func (u *unreadTopics) setExcluded(found []finding.Finding) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	*list = found
+	u.excluded = found
+	u.publish()
+}
+
+func (u *unreadTopics) setPaused(found []finding.Finding) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.paused = found
+	u.publish()
+}
+
+// publish puts both lists on the board. The caller holds the lock.
+func (u *unreadTopics) publish() {
 	u.board.Set(finding.TopicsUnusable, slices.Concat(u.paused, u.excluded)...)
 }
