@@ -281,7 +281,7 @@ func TestPausedShardSavesItsOpenWindows(t *testing.T) {
 // The second minute of t-bad needs the batch, so the second stage must not write that minute with t-good alone.
 func TestSecondStageWaitsForAPausedShard(t *testing.T) {
 	world.InVirtualTime(t, func(t *testing.T) {
-		const second = "pipelines: {q: {source: {topics: 'out-t-*', format: json}, sink: out-total, window: 1m, aggregates: {n: sum(n)}}}"
+		const second = "pipelines: {q: {source: {topics: [out-t-good, out-t-bad], format: json}, sink: out-total, window: 1m, aggregates: {n: sum(n)}}}"
 		w := newTroubled(t)
 		live := func(c *kafka.Config) {
 			c.Timing = kafka.Timing{}
@@ -296,6 +296,6 @@ func TestSecondStageWaitsForAPausedShard(t *testing.T) {
 
 		time.Sleep(15 * time.Second)
 		w.wantResults("t-good", "6 6 6 6 6 6 6 6 6 6")
-		w.wantResults("total", "6 6")
+		w.wantResults("total", "12") // This is the first minute of both topics.
 	})
 }
