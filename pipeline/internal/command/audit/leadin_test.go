@@ -127,7 +127,7 @@ func TestEndToEndCloseOpenLeavesALeadInOpen(t *testing.T) {
 	s.finds(passes, "", 2)
 }
 
-// The partition that joins has skipped no window itself, although its rows belong to the lead-in of its shard.
+// A topic joins during the lead-in, and is later the only one.
 func TestEndToEndCloseOpenWaitsForNoLeadIn(t *testing.T) {
 	s := meterStage(t)
 	s.set("start: 2025-12-02", "aggregates: {total: increase(x)}")
@@ -146,11 +146,31 @@ func TestEndToEndCloseOpenWaitsForNoLeadIn(t *testing.T) {
 	if got := s.latestTotals("1d"); len(got) > 0 {
 		t.Errorf("the lead-in has the results %v", got)
 	}
+
+	later := s.hourlyMeter("a", december(1, 0).Add(30*time.Minute), december(3, 0))[12:]
+	for _, r := range later {
+		r.Topic = s.Prefix + "more"
+		r.Partition = 0
+	}
+	s.Produce(later...)
+	s.set("source: {topics: MY-more, format: json}")
+	s.work("--close-open")
+	if got := s.latestTotals("1d"); !slices.Equal(got, []float64{48}) {
+		t.Errorf("without the first topic, the days have %v, want only 2 December", got)
+	}
 }
 
-// The meter b has stopped during its lead-in, so its shard owes the second stage nothing.
 func TestEndToEndSecondStageWaitsForNoLeadIn(t *testing.T) {
+	t.Run("close-open", func(t *testing.T) { checkStoppedMeter(t, "--close-open", []float64{48, 48}) })
+	t.Run("empty", func(t *testing.T) {
+		checkStoppedMeter(t, "", []float64{48}, "window: {size: 1d, empty: true}", "max_gap: 2h")
+	})
+}
+
+// checkStoppedMeter has a meter b that stops during its lead-in, so that its shard owes the second stage nothing.
+func checkStoppedMeter(t *testing.T, flags string, want []float64, settings ...string) {
 	s := meterStage(t)
+	s.set(settings...)
 	readings := s.hourlyMeter("a", december(1, 0).Add(30*time.Minute), december(4, 0))
 	stopped := s.hourlyMeter("b", december(1, 0).Add(30*time.Minute), december(1, 12))
 	for _, r := range readings {
@@ -162,9 +182,9 @@ func TestEndToEndSecondStageWaitsForNoLeadIn(t *testing.T) {
 	s.Produce(slices.Concat(readings, stopped)...)
 	s.others = stageOf("all", "1d", "1d")
 	s.set("start: 2025-12-02", "shard: partition", "group_by: $partition", "aggregates: {total: increase(x)}")
-	s.work("--close-open")
-	if got := s.latestTotals("all"); !slices.Equal(got, []float64{48, 48}) {
-		t.Errorf("the second stage has %v, want 48 for each day", got)
+	s.work(flags)
+	if got := s.latestTotals("all"); !slices.Equal(got, want) {
+		t.Errorf("the second stage has %v, want %v", got, want)
 	}
 }
 
@@ -185,23 +205,25 @@ func TestEndToEndAuditAfterADroppedLeadIn(t *testing.T) {
 	}
 }
 
-// The first result of the first stage has the time 12:30, so the second lacks three of those that belong to its first hour.
+// The first result of the first stage has the time 12:30, and its last one 15:30. So the second stage lacks some of those
+// that belong to its first and its last hour.
 func TestEndToEndBackfillVouchesOnlyForResultsItHasWritten(t *testing.T) {
 	s := meterStage(t)
 	s.fillHours(december(2, 0), december(3, 0))
 	s.others = stageOf("all", "1h", "1h")
 	s.deploy("start: 2025-12-02T18:00:00Z", "window: {size: 1h, advance: 10m}", "aggregates: {total: count(x)}")
-	s.backfill("--from 2025-12-02T12:00:00Z --to 2025-12-02T20:00:00Z --overwrite --complete-from 2025-12-02T12:00:00Z")
+	s.backfill("--from 2025-12-02T12:00:00Z --to 2025-12-02T16:00:00Z --overwrite --complete-from 2025-12-02T12:00:00Z")
 	marked := 0
 	for _, r := range s.resultsOf("all") {
-		if r.start.Equal(december(2, 12)) && r.warnings == "windows-partial" {
+		isAtEdge := r.start.Equal(december(2, 12)) || r.start.Equal(december(2, 15))
+		if isAtEdge && r.warnings == "windows-partial" {
 			marked++
 		} else if r.isMarked {
 			t.Errorf("got %+v, want no warning", r)
 		}
 	}
-	if marked != 1 {
-		t.Errorf("the first hour lacks windows-partial: %+v", s.resultsOf("all"))
+	if marked != 2 {
+		t.Errorf("the first or the last hour lacks windows-partial: %+v", s.resultsOf("all"))
 	}
 }
 

@@ -1,8 +1,6 @@
 package checkpoint
 
 import (
-	"cmp"
-
 	"github.com/aggrun/aggrun/pipeline/internal/core/state"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
@@ -128,23 +126,9 @@ func hasOnlyLeadInRows(w stream.Windows, k *Checkpoint) bool {
 	return IsInLeadIn(k) && k.Largest != stream.None && w.LastEnd(w.Pane(k.Largest)) <= k.Skipped
 }
 
-// OpenWindows collects what the commits of one shard say about its open windows. The zero value has no commits.
-type OpenWindows struct {
-	hasRows bool
-	// latest has the latest times of all commits, because a partition that has joined later does not know of the lead-in.
-	latest *Checkpoint
-}
-
-// Add takes in a checkpoint that was committed with an offset.
-func (o *OpenWindows) Add(k *Checkpoint, offset int64) {
-	o.hasRows = o.hasRows || k.Replay < offset // Replay is the first offset that an open window needs.
-	before := cmp.Or(o.latest, k)
-	o.latest = &Checkpoint{Closed: max(before.Closed, k.Closed), Skipped: max(before.Skipped, k.Skipped), Largest: max(before.Largest, k.Largest)}
-}
-
-// OweResults reports whether the open windows have rows that will be written, which those of a lead-in will not.
-func (o *OpenWindows) OweResults(w stream.Windows) bool {
-	return o.hasRows && !hasOnlyLeadInRows(w, o.latest)
+// OwesResults reports whether the open windows of a commit have rows that will be written, which those of a lead-in will not.
+func OwesResults(w stream.Windows, k *Checkpoint, offset int64) bool {
+	return k.Replay < offset && !hasOnlyLeadInRows(w, k) // Replay is the first offset that an open window needs.
 }
 
 // IsInLeadIn reports whether some open windows of a checkpoint are computed only for the series state.

@@ -18,10 +18,10 @@ import (
 type shardAtEnd struct {
 	committedThrough int64 // the latest committed-through time in the commits, or None
 	watermark        int64 // the event time that its watermark must have reached, or None if it has read no record
+	owesResults      bool  // an open window has records, and will be written
 	aheadOfClock     bool  // a record is ahead of the clock, which keeps --close-open from closing any window
 	followsStage     bool  // a first stage decides which windows close, so its own records do not show that
 	readsOn          bool  // its owner has read beyond a stop, so it does not end where this run does
-	open             OpenWindows
 }
 
 // Reached reports whether the group has committed every record that was there at the start, and every window that
@@ -54,7 +54,9 @@ func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 		shard.committedThrough = max(shard.committedThrough, k.Closed)
 		// A partition is idle at its stop, so it does not hold back the others.
 		shard.watermark = max(shard.watermark, k.leastWatermark(o.Now))
-		shard.open.Add(&k, c.Offset)
+		if OwesResults(r.Windows, &k, c.Offset) {
+			shard.owesResults = true
+		}
 		if slices.Contains(o.FollowedSinks, p.Topic) {
 			shard.followsStage = true
 		}
@@ -73,7 +75,7 @@ func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 		if shard.readsOn || shard.followsStage {
 			continue // Its windows are not waited for.
 		}
-		if closeOpen && shard.open.OweResults(r.Windows) && !shard.aheadOfClock {
+		if closeOpen && shard.owesResults && !shard.aheadOfClock {
 			return false
 		}
 		if shard.watermark == stream.None {

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/internal/core/windows"
@@ -20,6 +21,19 @@ func (s *shard) isLeadIn(pane int64) bool {
 func (s *shard) hasOnlyLeadInRows() bool {
 	largest := s.largestTime()
 	return s.plan.FollowsAcross && largest != stream.None && s.isLeadIn(s.plan.Pane(largest))
+}
+
+// shareLeadIn tells all partitions of the lead-in, so that the commit of one that has joined later says so too.
+func (s *shard) shareLeadIn() {
+	if s.leadInThrough <= s.committedThrough {
+		return
+	}
+	for _, p := range s.partitions {
+		if p.skipped.through < s.leadInThrough {
+			p.skipped.through = s.leadInThrough
+			s.warn(p, checkpoint.RollbackWarning(s.plan.Windows, s.leadInThrough))
+		}
+	}
 }
 
 // writesAfter returns the time after which the windows end that the shard has yet to write, or None.

@@ -208,6 +208,7 @@ func (size *Size) closeWindows() error {
 		// A shard that is not split still lacks the partitions whose last commits the client has not read yet.
 		if s.hasAllPartitions() {
 			s.hadAllPartitions = true
+			s.shareLeadIn()
 			s.checkTopics(size.now) // If a topic has left the shard, its final windows can no longer be revised.
 			size.noteMissingResults(s)
 			if s.paused == nil {

@@ -3,7 +3,6 @@ package engine
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stages"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
@@ -104,10 +103,8 @@ func (s *shard) skipThrough(through int64) {
 		s.committedThrough = through
 	}
 	s.resetClosedThrough()
+	s.shareLeadIn()
 	for _, p := range s.partitions {
-		if s.plan.FollowsAcross {
-			s.warn(p, checkpoint.RollbackWarning(s.plan.Windows, through))
-		}
 		p.skipped.through = through
 		p.idle.silence.from = through
 	}

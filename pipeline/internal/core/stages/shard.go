@@ -52,8 +52,8 @@ type Shard struct {
 	history       checkpoint.SinkHistory
 	hasCommit     bool // some partition has one, with whichever windows
 	topics        []string
-	hasOpenWindow bool // it, or a stage that it follows, has records whose window is not written yet
-	open          checkpoint.OpenWindows
+	hasOpenWindow bool    // it, or a stage that it follows, has records whose window is not written yet
+	writesAfter   int64   // its windows that end by then are written or skipped
 	readAt        *moment // when its records were last known to be committed, if it gets only noise
 	largestTime   int64   // the largest event time of its records, or None
 	largestRaw    int64   // the same without the results of earlier stages, which always seem half a window late
@@ -72,7 +72,7 @@ func (r *reading) shardsOf(link Link, ids []stream.Partition, checkpoints checkp
 		if len(shards) == 0 || size.ByPartition() {
 			shards = append(shards, &Shard{
 				Name: size.Shard(id), CommittedThrough: stream.None, largestTime: stream.None, largestRaw: stream.None,
-				history: checkpoint.NoHistory(),
+				writesAfter: stream.None, history: checkpoint.NoHistory(),
 			})
 		}
 		shard := shards[len(shards)-1]
@@ -134,7 +134,7 @@ func (r *reading) checkpointsOf(link Link) checkpoints {
 // unless that offset is the end of the partition, or only noise has come after it (noise.go).
 func (r *reading) addPartition(s *Shard, link Link, id stream.Partition, offset int64, stored *checkpoint.Checkpoint) {
 	isRaw := r.earlierStage(link.Writer, id.Topic) == nil
-	s.add(stored, offset, isRaw)
+	s.add(link.Size().Windows, stored, offset, isRaw)
 	if isRaw && stored.Largest != stream.None {
 		// Silence may have closed windows beyond the last record.
 		r.newest.Add(max(stored.Largest, stream.Plus(stored.Closed, link.Size().Grace)), stored.Delay)
@@ -159,11 +159,15 @@ func (r *reading) addPartition(s *Shard, link Link, id stream.Partition, offset 
 
 // add takes in the checkpoint of a partition, which was committed with an offset. isRaw says that the partition follows
 // no earlier stage.
-func (s *Shard) add(stored *checkpoint.Checkpoint, offset int64, isRaw bool) {
+func (s *Shard) add(w stream.Windows, stored *checkpoint.Checkpoint, offset int64, isRaw bool) {
 	// The offsets of a shard can be split over several commits, and the latest one counts.
 	s.CommittedThrough = max(s.CommittedThrough, stored.Closed)
 	s.history.Merge(stored.SinkHistory())
-	s.open.Add(stored, offset)
+	s.writesAfter = max(s.writesAfter, checkpoint.WritesAfter(stored))
+	if checkpoint.OwesResults(w, stored, offset) {
+		s.hasOpenWindow = true
+		s.waitFor(OpenWindow)
+	}
 	s.largestTime = max(s.largestTime, stored.Largest)
 	if isRaw && stored.Largest > s.largestRaw {
 		s.largestRaw = stored.Largest
@@ -179,12 +183,8 @@ func (s *Shard) add(stored *checkpoint.Checkpoint, offset int64, isRaw bool) {
 // The first stage's grace is subtracted, because that record may be so much older and still count.
 func (r *reading) assess(s *Shard, link Link, usualDelay int64) Progress {
 	size := link.Size()
-	if s.open.OweResults(size.Windows) {
-		s.hasOpenWindow = true
-		s.waitFor(OpenWindow)
-	}
 	hasEmptyWindows := size.Spec.Window.Empty && s.largestTime != stream.None
-	if hasEmptyWindows && size.LastEmptyEnd(s.largestTime) > s.CommittedThrough { // These need no replay, so s.open misses them.
+	if hasEmptyWindows && size.LastEmptyEnd(s.largestTime) > s.writesAfter { // These need no replay, so add misses them.
 		s.waitFor(OpenWindow)
 	}
 	idle := planner.Open(link.Reader).LeastIdle // A stage that follows commits has no need for the default wait.

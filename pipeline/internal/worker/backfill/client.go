@@ -201,6 +201,6 @@ func (c *Client) SettleLeftovers(w *engine.Worker, to Withdrawer) error {
 // Finish completes the report, and warns of what the backfill could not do (report.go). It is called last.
 func (c *Client) Finish(w *engine.Worker) {
 	c.account.holdWindowsWithLeftovers(&c.job.found.inputs)
-	c.job.task.Handover.addBackfilled(c.account.windows.shards)
+	c.job.task.Handover.addBackfilled(c.account.windows)
 	c.job.newReporter(c.account).finish(w)
 }

@@ -9,38 +9,42 @@ import (
 // that reads the sink of another learns from that one's backfill what the sink alone does not show. A leftover is a
 // result that its spec no longer yields. Times are nanoseconds since the epoch.
 
+// windowEnds stands for the windows that end in (after, through].
+type windowEnds struct{ after, through int64 }
+
 // Handover is what the backfills of one command tell those of later stages. The zero value is empty. A revision run has
 // none, so the methods that it calls accept nil.
 type Handover struct {
 	// Pipelines has the ids of all pipelines that the command backfills.
 	Pipelines []string
 
-	// backfilled has the sinks whose backfills have finished, each with the largest writeAfter of its shards.
-	backfilled map[string]int64
+	// backfilled has the windows that the finished backfills have computed, for each sink or shard.
+	backfilled map[resultOrigin]windowEnds
 	leftovers  map[resultID]bool // by exactInputID
 	// heldMiddles has, for each sink, the middles of the windows that were left as they are for leftovers in their own
 	// inputs. The results of these windows are outdated or missing, so later stages must not be computed from them.
 	heldMiddles map[string][]int64
 }
 
-func (h *Handover) addBackfilled(shards []*windowRange) {
+func (h *Handover) addBackfilled(windows *coverage) {
 	if h.backfilled == nil {
-		h.backfilled = map[string]int64{}
+		h.backfilled = map[resultOrigin]windowEnds{}
 	}
-	for _, shard := range shards {
-		if known, ok := h.backfilled[shard.sink]; !ok || shard.writeAfter > known {
-			h.backfilled[shard.sink] = shard.writeAfter
+	for origin, shards := range windows.byOrigin {
+		ends := windowEnds{-farthestTime, farthestTime}
+		for _, shard := range shards {
+			ends = windowEnds{max(ends.after, shard.writeAfter), min(ends.through, shard.endTime)}
 		}
+		h.backfilled[origin] = ends
 	}
 }
 
-// backfilledAfter returns the time after which the windows end that the command has backfilled in a sink.
-func (h *Handover) backfilledAfter(sink string) (end int64, ok bool) {
+func (h *Handover) backfilledIn(origin resultOrigin) (ends windowEnds, ok bool) {
 	if h == nil {
-		return 0, false
+		return ends, false
 	}
-	end, ok = h.backfilled[sink]
-	return end, ok
+	ends, ok = h.backfilled[origin]
+	return ends, ok
 }
 
 func (h *Handover) addLeftover(r *kgo.Record) {

@@ -174,10 +174,6 @@ func (in *earlierStages) warnPartitions(partitions map[stream.Partition]*scanned
 		standing := in.standingOf(id.Topic)
 		if standing != nil {
 			for _, missing := range in.missingIn(standing) {
-				if end, ok := in.handover.backfilledAfter(id.Topic); ok {
-					notBackfilledTo := min(missing.To, stages.ResultsAfter(standing.Size(), end))
-					missing.To = max(in.notVouchedFor(missing).To, notBackfilledTo)
-				}
 				p.warn(in.plan, missing)
 				in.cutLeadIn(p, missing)
 			}
@@ -231,11 +227,21 @@ func (in *earlierStages) missingIn(standing *stages.Standing) []warned.Range {
 			for _, r := range gap.Without(in.present[resultOrigin{sink: standing.Topic, shard: shard}]) {
 				r.From = stages.ResultsAfter(standing.Size(), r.From)
 				r.To = stages.ResultsAfter(standing.Size(), r.To)
-				missing = append(missing, r)
+				missing = append(missing, r.Without(in.knownEmpty(standing, shard))...)
 			}
 		}
 	}
 	return missing
+}
+
+// knownEmpty returns the times at which a shard of a first stage lacks results only for lack of records: --complete-from vouches for
+// these, and the same command has backfilled them.
+func (in *earlierStages) knownEmpty(standing *stages.Standing, shard string) (times warned.Ranges) {
+	if ends, ok := in.handover.backfilledIn(resultOrigin{sink: standing.Topic, shard: shard}); ok && in.vouchedFrom != nil {
+		from := max(*in.vouchedFrom, stages.ResultsAfter(standing.Size(), ends.after))
+		times.Add(warned.Range{Warning: stream.WindowsPartial, From: from, To: stages.ResultsAfter(standing.Size(), ends.through)}, 0)
+	}
+	return times
 }
 
 // warnOfUnwritten gives windows-partial to the windows whose results a first stage has yet to write. A run usually stops
