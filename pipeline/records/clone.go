@@ -24,36 +24,46 @@ func Clone(r *kgo.Record) *kgo.Record {
 	return &c
 }
 
-// lengthKey is the key under which the context of a record that was cut short has the length of its whole value.
-type lengthKey struct{}
+// oversized stands in for each value that is too large, so that every reader of the copy still refuses it.
+var oversized [format.MaxValue + 1]byte
+
+// valueStart is what is kept of such a value. The context of the copy has it under the key startKey.
+type valueStart struct {
+	bytes  []byte
+	length int // of the whole value
+}
+
+type startKey struct{}
 
 // CloneStart is Clone, except for a value that no format would read. It keeps only as much of that as a dead letter does.
 func CloneStart(r *kgo.Record) *kgo.Record {
-	length := valueLength(r)
-	if length <= format.MaxValue {
+	if len(r.Value) <= format.MaxValue {
 		return Clone(r)
 	}
-	start := *r
-	start.Value = r.Value[:keptOfLarger]
-	c := Clone(&start)
-	c.Context = context.WithValue(context.Background(), lengthKey{}, length)
+	start := startOf(r)
+	start.bytes = bytes.Clone(start.bytes[:keptOfLarger])
+	rest := *r
+	rest.Value = nil
+	c := Clone(&rest)
+	c.Value = oversized[:]
+	c.Context = context.WithValue(context.Background(), startKey{}, start)
 	return c
 }
 
-// valueLength returns the length of a record's value before CloneStart.
-func valueLength(r *kgo.Record) int {
-	if len(r.Value) == keptOfLarger && r.Context != nil {
-		if length, ok := r.Context.Value(lengthKey{}).(int); ok {
-			return length
+// startOf returns what is known of a record's value, which is all of it unless CloneStart has cut it.
+func startOf(r *kgo.Record) valueStart {
+	if len(r.Value) == len(oversized) && r.Context != nil {
+		if start, ok := r.Context.Value(startKey{}).(valueStart); ok {
+			return start
 		}
 	}
-	return len(r.Value)
+	return valueStart{r.Value, len(r.Value)}
 }
 
-// CheckSize returns an error if a record's value is too large for any format, or was so before CloneStart.
+// CheckSize returns an error if a record's value is too large for any format.
 func CheckSize(r *kgo.Record) error {
-	if length := valueLength(r); length > format.MaxValue {
-		return format.SizeError(length)
+	if len(r.Value) > format.MaxValue {
+		return format.SizeError(startOf(r).length)
 	}
 	return nil
 }
@@ -62,4 +72,6 @@ func CheckSize(r *kgo.Record) error {
 const Overhead = int64(unsafe.Sizeof(kgo.Record{}))
 
 // Size returns about how many bytes of memory a record takes.
-func Size(r *kgo.Record) int64 { return Overhead + int64(len(r.Key)+len(r.Value)+size(r.Headers)) }
+func Size(r *kgo.Record) int64 {
+	return Overhead + int64(len(r.Key)+len(startOf(r).bytes)+size(r.Headers))
+}

@@ -47,14 +47,15 @@ func (s *Serde) DeadLetter(d stream.DeadLetter) *kgo.Record {
 	if objects != "" {
 		own = append(own, header(headerObjects, objects))
 	}
-	letter := &kgo.Record{Topic: s.plan.DeadLetter(), Key: original.Key, Value: original.Value, Headers: slices.Clone(original.Headers)}
+	value := startOf(original)
+	letter := &kgo.Record{Topic: s.plan.DeadLetter(), Key: original.Key, Value: value.bytes, Headers: slices.Clone(original.Headers)}
 	most := maxDeadLetter
 	if s.LetterLimit > 0 {
 		most = min(most, max(s.LetterLimit-size(own)-letterFrame*(len(own)+len(original.Headers))-batchFrame, 0))
 	}
-	if headers := size(original.Headers); valueLength(original)+len(letter.Key)+headers > most {
+	if headers := size(original.Headers); value.length+len(letter.Key)+headers > most {
 		kept := min(keptOfLarger, most/3)
-		own = append(own, header(headerTruncated, strconv.Itoa(valueLength(original))))
+		own = append(own, header(headerTruncated, strconv.Itoa(value.length)))
 		letter.Value = letter.Value[:min(len(letter.Value), kept)]
 		letter.Key = letter.Key[:min(len(letter.Key), kept)]
 		if headers > kept {

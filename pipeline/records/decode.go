@@ -164,7 +164,7 @@ func (d *Decoder) gather(ctx context.Context, place int, at int64, r *kgo.Record
 // is a FrameError.
 func (rs *rowDecoder) split(ctx context.Context, r *kgo.Record) (id registry.ID, body []byte, err error) {
 	switch t := &rs.topic; {
-	case valueLength(r) > format.MaxValue:
+	case len(r.Value) > format.MaxValue:
 		err = CheckSize(r)
 	case t.framed:
 		return rs.values.Split(ctx, r.Value, r.Headers)

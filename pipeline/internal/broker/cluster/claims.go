@@ -61,8 +61,8 @@ func (c *Consumer) LimitFetches(total, partition int32) {
 	c.partitionBytes = partition
 }
 
-// AwaitTurn waits until the budget has room for what kgo has buffered, and the next poll then does not. The records of the
-// previous poll no longer count.
+// AwaitTurn waits until the budget has room for what kgo has buffered, so that the next poll need not wait. The records
+// of the previous poll no longer count.
 func (c *Consumer) AwaitTurn(ctx context.Context) {
 	c.TakeClaim().Release()
 	c.batch.brought.Load().AwaitTurn(ctx)

@@ -22,8 +22,7 @@ import (
 const MaxBatch = 32 << 20
 
 // ErrEnough is the error of a batch that is left for the next fetch, because the client has its share of the read budget.
-// kgo returns what
-// it has of the partition before the batch, and fetches the batch again.
+// kgo returns what it has of the partition before the batch, and fetches the batch again.
 var ErrEnough = errors.New("the fetch has brought as much as is read at once")
 
 // Decompressor belongs to one client. It implements kgo.Decompressor.

@@ -32,8 +32,8 @@ type sampled struct {
 }
 
 // sample returns the committed records of some ranges by topic, or as many of the last ones as fit. Those of a partition
-// follow each other without a gap, and each topic gets at least one. The ranges are one of so many parts of a
-// sample, which divide one share. failed is as in Read.
+// follow each other without a gap, and each topic gets at least one. parts is the number of samples that divide
+// one share. failed is as in Read.
 func (c *Client) sample(ctx context.Context, ranges Ranges, parts int64) (byTopic map[string][]*kgo.Record, failed map[string]error, err error) {
 	s := sample{claim: memory.ReadBudget.Claim(), parts: parts, partitions: map[stream.Partition]*sampled{}, hasRecords: map[string]bool{}}
 	defer s.claim.Release()

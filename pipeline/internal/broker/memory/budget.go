@@ -15,8 +15,8 @@ import (
 //
 // Each poll and each sample is a claim on the budget, and stops growing at its share. With a budget of 128 MiB, each of
 // two claims may take 64 MiB, and each of 200 may take 650 KiB. A reader has two or three: the poll that it decodes, the
-// next one, and what is still being applied. A batch cannot be divided, so claims can exceed their shares. If that fills the budget, the readers
-// take turns.
+// next one, and what is still being applied. A batch cannot be divided, so claims can exceed their shares. If that fills
+// the budget, the readers take turns.
 //
 // Nobody can be starved, and there is no deadlock. Small claims never wait, so a pipeline that keeps up is not delayed.
 // A large one is admitted as soon as any room is left, however large it is. And a claim that has not been used for two

@@ -13,7 +13,7 @@ import (
 // windows. When these hold much, the partitions that are far ahead are paused until the slowest one comes near.
 //
 // Alignment only decides when records are fetched. If records of a paused partition still arrive, they are applied as
-// usual. The slowest partition is never paused, so reading never stops altogether.
+// usual. The slowest partition is paused only for its dead letters, and only until its shard can commit them.
 //
 // Two measures say how much the open windows hold: the number of group states, as a share of planner.Opened.Cells, and
 // the number of values that exact quantiles, counters and gauges keep, as a share of max_samples. A group state is what
@@ -62,8 +62,9 @@ func (s *shard) allowedLead(p *partition, inBacklog bool) (far, near uint64) {
 }
 
 // align adds to a request the partitions that have to be paused, and the paused ones that can be read again. A paused
-// partition is read again when the slowest one has come near, or when the open windows have room. Pausing or resuming
-// marks the shard as changed, so that the next step computes again which windows are closed.
+// partition is read again when the slowest one has come near, or when the open windows have room. One with too many dead
+// letters is paused until its shard can commit. Pausing or resuming marks the shard as changed, so that the next step
+// computes again which windows are closed.
 func (s *shard) align(now int64, r *Request) {
 	crowded := s.store.Crowded()
 	roomy := s.store.Roomy()

@@ -99,13 +99,15 @@ func (size *Size) skipBeforeFirstStages(s *shard) {
 func (s *shard) skipThrough(through int64) {
 	if s.plan.FollowsAcross {
 		s.leadInThrough = through
+		s.shareLeadIn()
 	} else {
 		s.committedThrough = through
+		for _, p := range s.partitions {
+			p.skipped.through = through
+		}
 	}
 	s.resetClosedThrough()
-	s.shareLeadIn()
 	for _, p := range s.partitions {
-		p.skipped.through = through
 		p.idle.silence.from = through
 	}
 	s.history.Begins = through

@@ -234,8 +234,8 @@ func (in *earlierStages) missingIn(standing *stages.Standing) []warned.Range {
 	return missing
 }
 
-// knownEmpty returns the times at which a shard of a first stage lacks results only for lack of records: --complete-from vouches for
-// these, and the same command has backfilled them.
+// knownEmpty returns the times that --complete-from vouches for, and for which this command has backfilled a shard of a first
+// stage. A result that is missing there had no records.
 func (in *earlierStages) knownEmpty(standing *stages.Standing, shard string) (times warned.Ranges) {
 	if ends, ok := in.handover.backfilledIn(resultOrigin{sink: standing.Topic, shard: shard}); ok && in.vouchedFrom != nil {
 		from := max(*in.vouchedFrom, stages.ResultsAfter(standing.Size(), ends.after))

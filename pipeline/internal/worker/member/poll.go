@@ -116,6 +116,7 @@ func (m *Membership) awaitInput() map[stream.Partition]stream.End {
 	if m.lettersRefused {
 		decoded = nil
 		m.lettersRefused = false
+		m.emptyPolls = 0 // The backlog is not over.
 	}
 
 	m.pollTimer.Reset(wait)

@@ -202,6 +202,8 @@ func (r *reader) dispatch(poll *pollResult) error {
 	})
 	if progress.chunk != nil && err == nil {
 		err = r.handOver(progress.chunk)
+	} else if progress.chunk != nil {
+		r.releaseChunk(progress.chunk)
 	}
 	r.recordPool.release(poll)
 	return err
@@ -335,6 +337,7 @@ func (r *reader) handOver(c *chunk) error {
 	case r.decoded <- c:
 		return nil
 	case <-r.ctx.Done():
+		r.releaseChunk(c)
 		return r.ctx.Err()
 	}
 }
