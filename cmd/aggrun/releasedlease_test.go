@@ -123,7 +123,11 @@ func continueWithReplacedTable(e exportStage) {
 func continueAfterRewind(e exportStage) {
 	e.sendDays(5)
 	e.catchUp(e.path)
+	before := len(e.records("out"))
 	e.must("backfill", "-f", e.path, "--from", "2024-04-05", "--to", "2024-04-06", "--overwrite")
+	if written := len(e.records("out")) - before; written < 2 {
+		e.t.Fatalf("the backfill has written %d results to the sink, want those of the meters a and b", written)
+	}
 	e.sendDays(5)
 	e.catchUp(e.path)
 	ends, err := e.admin.ListEndOffsets(e.context(), "out-updates")

@@ -547,15 +547,14 @@ def corrected_later_row(job: Job, flags: list[str]) -> str:
 
 
 def corrected_loser(job: Job) -> str:
-    """The late record makes customer a the winner, so the repair would withdraw the result of b."""
-    job.pipeline["top"] = {"n": 1, "by": "total"}
-    job.send([{"at": day(1), "customer": "b", "v": 1}])
+    """The late record takes customer a beyond the limit of having, so the repair would withdraw that result."""
+    job.pipeline["having"] = "total < 45"
     tens(job, [1, 2])
     job.run()
-    job.database.sql(f"UPDATE usage SET total = 30 {where(1, 'b')}")
+    job.database.sql(f"UPDATE usage SET total = 30 {where(1, 'a')}")
     send_late(job)
     repairs = run_script(job)
-    expect_total(job, where(1, "b"), 30, repairs)
+    expect_total(job, where(1, "a"), 30, repairs)
     expect_reviewed_backfill(repairs)
     return "no script withdraws a row that was corrected by hand"
 

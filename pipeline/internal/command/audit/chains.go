@@ -95,8 +95,8 @@ func (c chains) whyUnsafe(plan *planner.Plan) string {
 	}
 	if names := planner.UnsafeToRepair(planner.Open(plan)); len(names) > 0 {
 		reason = "Pipeline " + plan.Spec.Name + " has " + words.List(names, 5) + ", which " + words.Choose(len(names), "is", "are") +
-			" not known to be safe to compute again. Such results can depend on records outside their windows, which may have " +
-			"expired, or be spoilt by a late record or an edit of a lookup table that comes after this audit."
+			" not known to be safe to compute again. Some results depend on records outside their windows, which may have " +
+			"expired. Others can be spoilt if a late record arrives, or a lookup table is edited, after this audit."
 	}
 	c.unsafe[plan] = reason
 	return reason

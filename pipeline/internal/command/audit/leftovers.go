@@ -25,6 +25,9 @@ func (s *size) judgeLeftovers(ctx context.Context) error {
 	}
 	inOrder := func(a, b packedKey) int { return bytes.Compare(a[:], b[:]) }
 	for _, t := range s.tables.all {
+		if err := s.forgetMergedRows(t); err != nil {
+			return err
+		}
 		for _, key := range slices.SortedFunc(maps.Keys(t.rows), inOrder) {
 			found, err := s.tables.take(t, key.unpack())
 			if err != nil {

@@ -86,8 +86,8 @@ var risks = [riskCount]struct {
 	keepsCount: {text: "Some results would change although they may have the same number of records as before. " +
 		"An earlier release of aggrun may have computed them under other defaults, which its changelog lists."},
 	lowersCount: {text: "Some results would be withdrawn, or have fewer records."},
-	writesCompacted: {text: "The topic {} is compacted, and all windows of a group have the same key. Kafka would keep the repaired " +
-		"window as the last one of its group, and delete the later windows."},
+	writesCompacted: {text: "The topic {} is compacted, or its settings cannot be read. All windows of a group have the same key, " +
+		"so compaction would keep the repaired window as the last one of its group, and delete the later windows."},
 	addsWarning:   {text: "Some results would get a warning."},
 	addsEstimate:  {text: "The source has lost records, so some results would get a warning. " + backfill.CompleteFromAdvice},
 	clearsPartial: {text: "Some results would lose the warning windows-partial, even if the source still lacks their records."},

@@ -49,9 +49,6 @@ func (s *size) compareWithTable(ctx context.Context, c *comparison) error {
 		return err
 	}
 	c.row = found
-	if t := c.sink.table; len(t.FormerSinks) > 0 {
-		t.claimed[c.groupOfRow()] = true
-	}
 	return s.compareWithRow(ctx, c, expected, decoder)
 }
 

@@ -221,8 +221,35 @@ func TestAuditOfRowsFromAFormerSink(t *testing.T) {
 		"a backfill has filled the new sink": onTable(func(s *auditStage, db *database) {
 			insertOld(db, 2, "z", "final") // The new sink has no row in its place.
 			twin := insertOld(db, 2, "a", "final")
-			s.wantSQL(s.finds(fails, "", 8, "1d 2 a extra -/-"), deletionOf(twin))
+			report := s.wantSQL(s.finds(fails, "", 8, "1d 2 a extra -/-"), deletionOf(twin))
+			s.wantPhrases(report, "last copy")
 		}),
+		"the old row has more records": onTable(func(s *auditStage, db *database) {
+			insertOld(db, 2, "a", "final").values["count"] = "1000"
+			s.finds(passes, "", 8)
+		}),
+		"the new row is wrong": onTable(func(s *auditStage, db *database) {
+			db.row(2, "a").values["total"] = "-1"
+			insertOld(db, 2, "a", "final")
+			s.wantNoPhrase(s.ask(fails, ""), "from the sink MY-old")
+		}),
+		"each source topic had its own sink": onTable(func(s *auditStage, db *database) {
+			insertOld(db, 2, "a", "final")
+			other := insertOld(db, 2, "a", "final")
+			other.ID[1] = 1
+			other.sink += "er"
+			db.sinks = append(db.sinks, other.sink)
+			s.finds(passes, "", 8)
+		}),
+		"the name of the only sink has its topic": func(s *auditStage) {
+			s.deploy("sink: {topic: 'MY-of-{topic}', partitions: 1, config: {retention.ms: -1}}")
+			db := s.exported("of-" + s.Prefix + "in")
+			ofDroppedTopic := insertOld(db, 2, "b", "final")
+			ofDroppedTopic.sink = s.Prefix + "of-dropped"
+			db.sinks = append(db.sinks, ofDroppedTopic.sink)
+			twin := insertOld(db, 2, "a", "final")
+			s.wantSQL(s.ask(fails, ""), deletionOf(twin))
+		},
 		"the new sink begins later": onTable(func(s *auditStage, db *database) {
 			insertOld(db, 2, "a", "final")
 			s.finds(passes, "", 4)

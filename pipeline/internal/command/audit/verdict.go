@@ -111,6 +111,7 @@ func (s *size) judge(ctx context.Context, c *comparison) error {
 		for _, name := range c.gained {
 			s.gained[name] = true
 		}
+		c.noteEqualRow()
 	}
 	return s.record(ctx, c, found)
 }
@@ -126,7 +127,7 @@ func (s *size) concludeAgainstSource(c *comparison) conclusion {
 		return s.lost(c, s.reasonEstimated())
 	}
 	s.needBackfill(c.sink, boundsOf(c.Result))
-	// A new session may have grown from one beyond the range, which has to be withdrawn. That was not audited, so it needs a review.
+	// A new session may have grown from one beyond the range, so the backfill has to reach that one and withdraw it.
 	isNewSession := s.plan.Spec.Window.Kind() == spec.KindSessions && c.stored == nil
 	if isNewSession && (c.Start < s.times.From || c.End >= s.times.To) {
 		c.sink.needed.cover(timesOfSession(boundsOf(c.Result))).withdraws = true

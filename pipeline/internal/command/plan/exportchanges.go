@@ -54,7 +54,8 @@ func (c *change) checkRowIDs(tables []*exportTable) {
 		return
 	}
 	const format = "Pipeline %s changes %s, which changes the %s of its results. If a backfill or a revision writes an " +
-		"earlier window again, that window gets a second row. Delete the rows of such windows first."
+		"earlier window again, that window gets a second row. Delete the rows of such windows first, and rewind the " +
+		"export after the backfill, which leaves unchanged results alone."
 	byKey := planner.Open(c.next.Plan).ShardsByKey()
 	dropped, _ := onlyIn(c.base, c.next)
 	added, _ := onlyIn(c.next, c.base)

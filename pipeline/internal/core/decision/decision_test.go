@@ -87,6 +87,7 @@ func TestIdenticalResults(t *testing.T) {
 	r.sink("Nor does a group that has changed.", keep(Identical), storedResults(2), neighbour(inSink(worker, 9)))
 	r.updates("The updates topic still gets what differs there.", write(Differs), inUpdates(otherSpec, 10))
 	r.sink("A window with a leftover is written as a whole.", write(Differs), storedResults(2), neighbour())
+	r.sink("So is a session, a span or a window that overlaps another size.", write(Differs), overlapsOthers)
 
 	r = given(t, overwrite, inSink(worker, 10, identical), storedResults(2))
 	r.sink("So is one in which a better result is kept.", write(Differs), neighbour(inSink(thisSpec, 11)))

@@ -58,6 +58,9 @@ type Window struct {
 	// StoredResults is the number of results that the sink has in the window and the shard. It is 0 unless the run writes
 	// to the sink in the mode Overwrite.
 	StoredResults int
+	// MayOverlapOthers says that the window is a session or a span, or shares time with results of another window size.
+	// It is needed only if the window has StoredResults.
+	MayOverlapOthers bool
 
 	Overlap  Overlap  // only for the mode OnlyMissing
 	Revision Revision // only for the mode Revising

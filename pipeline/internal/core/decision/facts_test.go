@@ -80,6 +80,8 @@ func unyieldedGroup(s *situation) {
 func beforeEdit(s *situation)   { s.window.Revision.PrecedesEdit = true }
 func losesLookups(s *situation) { s.window.Revision.LosesLookups = true }
 
+func overlapsOthers(s *situation) { s.window.MayOverlapOthers = true }
+
 func storedTotal(n int64) fact   { return func(s *situation) { s.window.StoredTotal = n } }
 func storedResults(n int) fact   { return func(s *situation) { s.window.StoredResults = n } }
 func groupsInSink(n int) fact    { return func(s *situation) { s.window.Revision.GroupsInSink = n } }

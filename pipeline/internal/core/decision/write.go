@@ -47,8 +47,12 @@ func answerForSink(run *Run, w *Window, r *Result) Answer {
 //
 // It does not if an outdated result may stay in the window. Say that a meter has moved from no site to site A, and that the
 // result without a site is not withdrawn yet. A later stage can tell that this result must not count only because all others
-// of its window have been written again.
+// of its window have been written again. The same goes for an outdated result of an overlapping window or of another shard,
+// which StoredResults does not count.
 func writesOnlyChanges(run *Run, w *Window) bool {
+	if w.StoredResults == 0 || w.MayOverlapOthers {
+		return false
+	}
 	yieldsAll := w.computed.foundInSink >= w.StoredResults
 	return run.Mode == Overwrite && yieldsAll && !w.computed.hasHarmful && !w.computed.needsWhole
 }

@@ -67,11 +67,21 @@ func (d *doubtfulResults) add(r *stream.Result) {
 	}
 }
 
-// warnedResults describes the results that a backfill has written with warnings.
+// warnedResults describes the results that a backfill has written with warnings, or would have written just as they are.
 type warnedResults struct {
 	count    int64
 	warnings stream.Warnings
 	times    engine.Gap // from the start of the first such window to the end of the last
+}
+
+// add counts a result if it has warnings.
+func (w *warnedResults) add(r *stream.Result) {
+	if r.Warnings == 0 {
+		return
+	}
+	w.count++
+	w.warnings |= r.Warnings
+	w.times = w.times.With(engine.Gap{From: r.Start, To: r.End})
 }
 
 // noteCommit adds a commit, given the results that it has written to the sinks, how many it has written to updates
@@ -81,11 +91,7 @@ func (a *account) noteCommit(written []stream.Result, revised, leftOut int) {
 	a.report.Revised += int64(revised)
 	a.leftOutResults += leftOut
 	for i := range written {
-		if r := &written[i]; r.Warnings != 0 {
-			a.warned.count++
-			a.warned.warnings |= r.Warnings
-			a.warned.times = a.warned.times.With(engine.Gap{From: r.Start, To: r.End})
-		}
+		a.warned.add(&written[i])
 	}
 }
 
@@ -125,6 +131,8 @@ func (a *account) noteResult(r *stream.Result, reason decision.Reason, stored st
 		if stored.hasOtherTime && r.Start < r.End { // A session with one record has the same time under all settings.
 			a.redatedResults++
 		}
+	case decision.Identical:
+		a.warned.add(r)
 	case decision.Outdated:
 		a.outdatedResults++
 	case decision.LostSamples:

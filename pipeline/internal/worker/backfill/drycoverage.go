@@ -162,7 +162,8 @@ func (d *DryRun) mayHaveLost(topic string, r *stream.Result) (may, isOld bool) {
 	return true, isCut && len(remaining) > 0 && r.Closes() <= slices.Min(remaining)
 }
 
-// CompactedTopicOf returns a sink or its updates topic if that is compacted, or else "". It can be called after Compute.
+// CompactedTopicOf returns a sink or its updates topic if that is compacted or its settings cannot be read, or else "".
+// It can be called after Compute.
 func (d *DryRun) CompactedTopicOf(sink string) string {
 	if d.losses[sink].isCompacted {
 		return sink

@@ -35,7 +35,11 @@ func (p provenance) mayStay(hasOthers bool) bool {
 		return false
 	case p.label == stream.Unlabelled: // A worker's ordinary result replaces nothing, so all versions would count.
 		return !hasOthers
-	default: // One of these labels makes leftovers of the older results beside it, and the other leads to stage-rewritten.
-		return p.label != stream.RewritesWindow && p.label != stream.Overlaps
+	case p.label == stream.RewritesWindow: // A later stage would take the older results of its window for leftovers.
+		return false
+	case p.label == stream.Overlaps: // A later stage would keep the warning stage-rewritten.
+		return false
+	default:
+		return true
 	}
 }

@@ -1,9 +1,12 @@
 package backfill_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
@@ -77,4 +80,50 @@ func TestOverwriteLeavesIdenticalResultsAlone(t *testing.T) {
 		program.WantBackfill(w, days, overwriting, 2, 0)
 		wantSum(w, "days", 9)
 	})
+}
+
+// In each case, the results overlap each other, and a late record changes only some of them.
+func TestUnchangedResultsThatOverlapAreNoLeftovers(t *testing.T) {
+	days := laterStage("days", "out", "group_by: id, window: 1d")
+	f := func(name, window string, want float64) {
+		t.Run(name, world.Virtually(func(t *testing.T) {
+			w := world.New(t, 1, map[string]int32{"t1": 1})
+			begin := world.OnApril(1, 6)
+			for i := range 20 {
+				w.PutTexts("t1", 0, begin.Add(time.Duration(i)*5*time.Minute), `{"id":"a","x":1}`, `{"id":"b","x":1}`)
+			}
+			first := world.Grouped("id", window, "")
+			program.MustRun(w, first)
+			w.PutTexts("t1", 0, begin.Add(time.Minute), `{"id":"a","x":5}`)
+			program.MustBackfill(w, first, overwriting)
+			program.WantBackfill(w, days, overwriting, 2, 0)
+			wantSum(w, "days", want)
+		}))
+	}
+	f("sessions that are cut at max", "{session: 10m, max: 1h}", 45)
+	f("hopping windows", "{size: 1h, advance: 30m}", 90)
+}
+
+func TestIdenticalResultsCountForTheAdviceOnWarnings(t *testing.T) {
+	world.Virtually(func(t *testing.T) {
+		w := world.New(t, 1, map[string]int32{"t1": 1})
+		w.PutTexts("t1", 0, world.OnApril(1, 0).Add(30*time.Minute), `{"id":"a","x":1}`, `not JSON`, `{"id":"b","x":1}`)
+		hours := world.Grouped("id", "1h", "")
+		program.MustRun(w, hours)
+		w.WantLog(program.WantBackfill(w, hours, overwriting, 0, 2), "with the warning bad-records")
+	})(t)
+}
+
+// Sinks keep the header, so its name must not change.
+func TestStoredHeaderOfChanges(t *testing.T) {
+	world.Virtually(func(t *testing.T) {
+		hours := world.Grouped("id", "1h", "")
+		w := twoGroups(t, hours)
+		w.PutTexts("t1", 0, world.OnApril(1, 0), `{"id":"a","x":5}`)
+		wantLabels(w, hours, overwriting, "a 0-1 window")
+		headers := w.InOrder("out")[4].Headers
+		if !slices.ContainsFunc(headers, func(h kgo.RecordHeader) bool { return h.Key == "aggrun-others" }) {
+			t.Errorf("the changed result lacks the header aggrun-others: %q", headers)
+		}
+	})(t)
 }

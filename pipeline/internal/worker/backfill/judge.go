@@ -109,6 +109,7 @@ func (j *judge) windowFacts(results []stream.Result) decision.Window {
 	}
 	if len(j.sink.storedResults) > 0 {
 		window.StoredResults = j.sink.storedResults[j.ids.windowKeyOf(first)]
+		window.MayOverlapOthers = !isWindowOfPlan(j.facts.plan, first) || j.sink.history.others.overlap(first, periodOf(first))
 	}
 	if window.GuardsTotal(&j.facts.run) { // No other window needs its total.
 		hasSameBasis := j.facts.windows.anyRange(first, func(w *windowRange) bool { return w.hasSameBasis(first.End) })

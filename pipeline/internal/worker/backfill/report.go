@@ -170,14 +170,14 @@ func (r *reporter) warnOfCount(n int64, noun, format string, attrs ...any) {
 	r.task.Log.Warn(fmt.Sprintf(format, words.Plural(n, noun)), append([]any{noun + "s", n}, attrs...)...)
 }
 
-// reportWarnedResults tells the user that some of the new results carry warnings.
+// reportWarnedResults tells the user that some of the written or identical results carry warnings.
 func (r *reporter) reportWarnedResults() {
 	w := r.account.warned
 	if w.count == 0 {
 		return
 	}
 	codes := w.warnings.Codes()
-	message := "The backfill has written " + words.Plural(w.count, "result") + " between %s and %s with the " +
+	message := "The backfill has computed " + words.Plural(w.count, "result") + " between %s and %s with the " +
 		words.Noun(len(codes), "warning") + " " + strings.Join(codes, ", ") + "."
 	if w.warnings.Has(stream.StartEstimated) {
 		message += " Only an estimate says that these windows are complete, because the source has lost records or " +

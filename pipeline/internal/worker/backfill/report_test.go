@@ -19,7 +19,7 @@ func TestBackfillWarnsOfWhatItMayHaveMissed(t *testing.T) {
 		text := hourlySums(halfHourSessions)
 		w.put(0, "a", 0.9, 1, 1.2, 3, 12)
 		w.runLive(text)
-		w.WantNoLog(program.WantBackfill(w.World, text, overwrite(0, 5), 0, 0), warning)
+		w.WantNoLog(program.WantBackfill(w.World, text, overwrite(0, 5), 2, 0), warning)
 		w.DeleteBefore("t1", 1)
 		w.WantLog(program.MustBackfill(w.World, text, overwrite(0, 5)), warning)
 	})

@@ -33,9 +33,7 @@ type sinkContents struct {
 	// valueHashes has the hashes of the results in inSink that a backfill of this spec has written. It is empty unless the
 	// run compares values (values.go).
 	valueHashes map[resultID]uint64
-	// recordHashes has the hashes of the records in inSink that stay if the run would write the same ones, and storedResults
-	// has the number of results in each window. They are empty unless the run compares values too (identical.go).
-	recordHashes  map[resultID]uint64
+	// storedResults has the number of results in each window. It is empty unless the run compares values (identical.go).
 	storedResults map[totalsKey]int
 	// excuses has the results in inSink that may be right even if this run does not yield them (leftovers.go). It is
 	// empty unless the run replaces results in the sinks, and settle.go adds to it.
@@ -129,7 +127,6 @@ func newSinkReader(out *outputs, facts *scanFacts, withdrawn *cluster.Withdrawal
 			ids:              out.ids,
 			formers:          formerResults{byID: map[resultID]formerResult{}, presentShards: map[string]bool{}},
 			valueHashes:      map[resultID]uint64{},
-			recordHashes:     map[resultID]uint64{},
 			storedResults:    map[totalsKey]int{},
 			excuses:          map[resultID]decision.Reason{},
 			conflicts:        newConflicts(out.ids),
@@ -205,6 +202,11 @@ func (s *sinkReader) noteVersion(ctx context.Context, r *kgo.Record, windowEnd i
 	} else if s.plan.Spec.Top != nil {
 		c.ranked[c.ids.windowID(fullID)]++
 	}
+	if !last.mayStay(isKnown) {
+		last.recordHash = 0
+	} else if isLast && s.out.comparison != nil {
+		last.recordHash = hashOfRecord(r)
+	}
 	c.inSink.set(id, last)
 	if s.plan.ShardsByKey() {
 		c.formers.note(id, shard, last)
@@ -220,15 +222,8 @@ func (s *sinkReader) noteVersion(ctx context.Context, r *kgo.Record, windowEnd i
 	if previous.warnings.Has(stream.FutureRecords) {
 		c.hadFutureRecords[window]--
 	}
-	if s.out.comparison != nil {
-		if !isKnown {
-			c.storedResults[window]++
-		}
-		if !last.mayStay(isKnown) {
-			delete(c.recordHashes, id)
-		} else if isLast {
-			c.recordHashes[id] = hashOfRecord(r)
-		}
+	if s.out.comparison != nil && !isKnown {
+		c.storedResults[window]++
 	}
 	if !isLast {
 		return

@@ -94,7 +94,7 @@ func TestDecisionsAllocateNothing(t *testing.T) {
 		t.Errorf("a commit takes %v allocations", allocations)
 	}
 	replaces := decision.Answer{Action: decision.Write, Reason: decision.Differs}
-	if got, want := j.decisions[99], (decision.Decision{Sink: replaces, Updates: replaces, WritesOnlyChanges: true}); got != want {
+	if got, want := j.decisions[99], (decision.Decision{Sink: replaces, Updates: replaces}); got != want {
 		t.Errorf("the last decision is %v, want %v", got, want)
 	}
 }

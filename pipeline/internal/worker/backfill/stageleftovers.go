@@ -17,7 +17,7 @@ import (
 // can show them. A result with the label RewritesWindow says that its window was written again as a whole. So another
 // result of that window and shard is a leftover, unless it is newer, or a backfill of the same spec wrote it and had no
 // need to do so again. That misses the leftovers of windows that have no new result, and those which late records
-// make under top. The label RewritesChanges says the same of the windows that overlap its own, which has no leftovers.
+// make under top. The label RewritesChanges plays no part here, because a backfill uses it only where there are no leftovers.
 //
 // Times are nanoseconds since the epoch.
 
@@ -28,8 +28,8 @@ type series struct {
 	keyHash       uint64 // It is 0 except for sessions, where each group has its own windows.
 }
 
-// rewrites has the standing inputs that a rewrite of their window has written. Of those that have the same window, version,
-// label and partition, it needs only the last.
+// rewrites has the standing inputs with the label RewritesWindow. Of those that have the same window, version and
+// partition, it needs only the last.
 type rewrites struct {
 	byWindow map[*inputWindow][]*input
 	bySeries map[series][]*input // sorted by the starts of their windows
@@ -39,12 +39,12 @@ type rewrites struct {
 func rewritesAmong(standing []*input) rewrites {
 	all := rewrites{byWindow: map[*inputWindow][]*input{}, bySeries: map[series][]*input{}}
 	for _, in := range standing {
-		if !in.isRewrite() {
+		if in.label != stream.RewritesWindow {
 			continue
 		}
 		known := all.byWindow[in.window]
 		i := slices.IndexFunc(known, func(other *input) bool {
-			return other.version.SpecVersion == in.version.SpecVersion && other.label == in.label && other.partition == in.partition
+			return other.version.SpecVersion == in.version.SpecVersion && other.partition == in.partition
 		})
 		if i < 0 {
 			all.byWindow[in.window] = append(known, in)
@@ -122,8 +122,7 @@ func (in *input) isLeftOutOf(rewrite *input) bool {
 	version := in.version.SpecVersion
 	isOfSameRun := version == rewrite.version.SpecVersion && (version != 0 || in.label == stream.RewritesWindow)
 	isNewer := in.partition == rewrite.partition && in.version.Offset > rewrite.version.Offset
-	isUnchanged := rewrite.label == stream.RewritesChanges && in.writtenIn == rewrite.writtenIn
-	return !isOfSameRun && !isNewer && !isUnchanged
+	return !isOfSameRun && !isNewer
 }
 
 // noteLeftoverInputs fills in s.found.leftoverTimes, given the inputs that are neither replaced nor withdrawn.

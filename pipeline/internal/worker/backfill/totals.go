@@ -18,22 +18,34 @@ type windowTotals map[totalsKey]windowTotal
 type windowTotal struct {
 	all        int64 // in all results of the window
 	ofThisSpec int64 // in those that a backfill or a revision run has computed with the spec of this run
-	// hasNoLeftovers says that a backfill with that spec has yielded all results of the window, and has left some alone.
-	hasNoLeftovers bool
+	// These count the results of that spec with the labels RewritesChanges and RewritesWindow.
+	writtenAsChange, writtenWithWindow int32
 }
+
+// add adds a result to the total if sign is 1, and takes it away if sign is -1. specVersion is that of the run.
+func (t *windowTotal) add(specVersion uint32, p provenance, sign int32) {
+	t.all += int64(sign) * p.Count
+	if p.SpecVersion != specVersion {
+		return
+	}
+	t.ofThisSpec += int64(sign) * p.Count
+	if p.label == stream.RewritesChanges {
+		t.writtenAsChange += sign
+	}
+	if p.label == stream.RewritesWindow {
+		t.writtenWithWindow += sign
+	}
+}
+
+// hasNoLeftovers reports whether the last backfill of the run's spec has yielded all results of the window.
+func (t *windowTotal) hasNoLeftovers() bool { return t.writtenAsChange > 0 && t.writtenWithWindow == 0 }
 
 // replace notes that a result of a window has a new last version. previous is zero if it had none. specVersion is
 // that of the run.
 func (totals windowTotals) replace(specVersion uint32, window totalsKey, previous, next provenance) {
 	total := totals[window]
-	total.all += next.Count - previous.Count
-	if previous.SpecVersion == specVersion {
-		total.ofThisSpec -= previous.Count
-	}
-	if next.SpecVersion == specVersion {
-		total.ofThisSpec += next.Count
-		total.hasNoLeftovers = total.hasNoLeftovers || next.label == stream.RewritesChanges
-	}
+	total.add(specVersion, previous, -1)
+	total.add(specVersion, next, 1)
 	totals[window] = total
 }
 
@@ -44,7 +56,7 @@ func (totals windowTotals) replace(specVersion uint32, window totalsKey, previou
 // the others stay valid. So does --only-missing in a window with the same basis.
 func existingTotal(inSink, inUpdates windowTotal, hasSameBasis bool) int64 {
 	isOfSeveralSpecs := 0 < inSink.ofThisSpec && inSink.ofThisSpec < inSink.all
-	if isOfSeveralSpecs && !hasSameBasis && !inSink.hasNoLeftovers {
+	if isOfSeveralSpecs && !hasSameBasis && !inSink.hasNoLeftovers() {
 		return max(inSink.ofThisSpec, inUpdates.ofThisSpec)
 	}
 	return max(inSink.all, inUpdates.all)

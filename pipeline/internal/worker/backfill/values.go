@@ -51,7 +51,7 @@ func (j *judge) decideByValues(ctx context.Context, commit *engine.Commit) ([]de
 		if d.Updates.Reason == decision.SeemsCurrent { // The commit then has a copy of each result in Updates.
 			forUpdates = append(forUpdates, commit.Updates[i])
 		}
-		if d.Sink.Action == decision.Write && d.WritesOnlyChanges && j.sink.recordHashes[j.ids.sinkID(&commit.Results[i])] != 0 {
+		if d.Sink.Action == decision.Write && d.WritesOnlyChanges && j.sink.inSink.of(j.ids.sinkID(&commit.Results[i])).recordHash != 0 {
 			replacing = append(replacing, commit.Results[i])
 		}
 	}
@@ -59,7 +59,9 @@ func (j *judge) decideByValues(ctx context.Context, commit *engine.Commit) ([]de
 	differsFrom := func(stored map[resultID]uint64) recordTest {
 		return func(id resultID, record *kgo.Record) bool { return comparison.Hash(ctx, record) != stored[id] }
 	}
-	isIdentical := func(id resultID, record *kgo.Record) bool { return hashOfRecord(record) == j.sink.recordHashes[id] }
+	isIdentical := func(id resultID, record *kgo.Record) bool {
+		return hashOfRecord(record) == j.sink.inSink.of(id).recordHash
+	}
 	if err := comparison.compare(ctx, forSinks, j.ids.sinkID, differsFrom(j.sink.valueHashes), found.hasOtherValues); err != nil {
 		return nil, err
 	}

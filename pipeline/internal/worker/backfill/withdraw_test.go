@@ -249,7 +249,7 @@ func TestWithdraw(t *testing.T) {
 		w.PutOne("t1", world.OnApril(1, 9))
 		program.MustRun(w, text)
 		w.PutOne("t1", world.OnApril(1, 2))
-		program.WantBackfill(w, text, withdrawing, 1, 2)
+		program.WantBackfill(w, text, withdrawing, 2, 2)
 		wantStanding(w, "out", "a 0-4", "a 9-9")
 		program.WantBackfill(w, text, withdrawing, 0, 0)
 	}))
