@@ -231,7 +231,7 @@ func TestAuditOfRowsFromAFormerSink(t *testing.T) {
 		"the new row is wrong": onTable(func(s *auditStage, db *database) {
 			db.row(2, "a").values["total"] = "-1"
 			insertOld(db, 2, "a", "final")
-			s.wantNoPhrase(s.ask(fails, ""), "from the sink MY-old")
+			s.wantNoPhrase(s.ask(fails, ""), "DELETE")
 		}),
 		"each source topic had its own sink": onTable(func(s *auditStage, db *database) {
 			insertOld(db, 2, "a", "final")

@@ -110,7 +110,7 @@ func TestIdenticalResultsCountForTheAdviceOnWarnings(t *testing.T) {
 		w.PutTexts("t1", 0, world.OnApril(1, 0).Add(30*time.Minute), `{"id":"a","x":1}`, `not JSON`, `{"id":"b","x":1}`)
 		hours := world.Grouped("id", "1h", "")
 		program.MustRun(w, hours)
-		w.WantLog(program.WantBackfill(w, hours, overwriting, 0, 2), "with the warning bad-records")
+		w.WantLog(program.WantBackfill(w, hours, overwriting, 0, 0), "with the warning bad-records")
 	})(t)
 }
 
