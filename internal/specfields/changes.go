@@ -10,6 +10,7 @@ import (
 // This file compares two versions of a pipeline.
 
 // Value is what a pipeline has for a Field. There is one for each source, and for each entry of a mapping.
+// The version of an export hashes all its fields, so a further one would change that hash.
 type Value struct {
 	Field Field
 	Path  string // such as sources[1].derive.power
@@ -18,7 +19,6 @@ type Value struct {
 	source       int    // the index of its source
 	name, rollup string // of its entry in a mapping, or of its rollup
 	lookup       bool   // it is the file, the encoding or the rows of the lookup called name
-	isDated      bool   // it belongs to a lookup that has since
 }
 
 // isDetail reports whether a value belongs to a rollup or lookup whose coming and going another row shows.

@@ -14,7 +14,7 @@ import (
 func ofLookups(suffix, holds string, effect Effect, hash string, text func(spec.Lookup) string) row[spec.Source] {
 	return row[spec.Source]{Field: Field{Path: "lookup" + suffix, Holds: holds, Impact: Impact{effect, hash}}, values: func(s spec.Source) (all []Value) {
 		for _, l := range s.Lookups {
-			all = append(all, Value{Path: "lookup." + l.Name + suffix, Text: text(l), name: l.Name, lookup: suffix != "", isDated: l.Since != ""})
+			all = append(all, Value{Path: "lookup." + l.Name + suffix, Text: text(l), name: l.Name, lookup: suffix != ""})
 		}
 		return all
 	}}

@@ -35,6 +35,12 @@ func hasOnlyDatedLookups(s spec.Source) bool {
 	return !slices.ContainsFunc(s.Lookups, func(l spec.Lookup) bool { return l.Since == "" })
 }
 
+// isDatedLookup reports whether a value of a pipeline is a lookup that has since.
+func (v Value) isDatedLookup(p spec.Pipeline) bool {
+	isIt := func(l spec.Lookup) bool { return l.Name == v.name && l.Since != "" }
+	return v.name != "" && slices.ContainsFunc(p.Sources[v.source].Lookups, isIt)
+}
+
 // UnsafeToRepair returns the settings that a pipeline has, and that are not known to be safe, as in "window.empty: true".
 func UnsafeToRepair(p spec.Pipeline) (settings []string) {
 	for _, r := range table {
@@ -42,7 +48,7 @@ func UnsafeToRepair(p spec.Pipeline) (settings []string) {
 			continue
 		}
 		for _, v := range r.values(p) {
-			if v.Text != "" && !r.isUnset(v) && !v.isDated {
+			if v.Text != "" && !r.isUnset(v) && !v.isDatedLookup(p) {
 				settings = append(settings, v.Path+": "+v.Text)
 			}
 		}

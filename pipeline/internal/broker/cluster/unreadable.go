@@ -33,7 +33,8 @@ func unreadableAt(err error) (offset int64, ok bool) {
 }
 
 // StepOver makes the consumer replace each batch that cannot be read with a stand-in (records.StandsFor), and continue
-// after it. The stand-in is the only record of its partition in that poll. Otherwise such a batch is an error.
+// after it. The stand-in is the only record of its partition in that poll. If the leader has an intact copy, the consumer
+// returns that instead. Without StepOver, such a batch is an error.
 func (c *Consumer) StepOver() { c.stepsOver = true }
 
 // stepOver fetches the batch at an offset again, and replaces the error of p with the records that it gets. If the batch
@@ -44,6 +45,10 @@ func (c *Consumer) stepOver(ctx context.Context, topic string, p *kgo.FetchParti
 	defer cancel()
 	id := stream.Partition{Topic: topic, ID: p.Partition}
 	fetched, err := refetch(ctx, &Client{client: c.Client}, id, offset)
+	epoch := int32(NoEpoch)
+	if n := len(fetched.Records); n > 0 && err == nil {
+		epoch = fetched.Records[n-1].LeaderEpoch
+	}
 	if batch, ok := errors.AsType[*records.UnreadableBatch](err); ok {
 		fetched = Fetched{Records: []*kgo.Record{batch.StandIn()}, Next: batch.Last + 1}
 	} else if err != nil {
@@ -52,7 +57,7 @@ func (c *Consumer) stepOver(ctx context.Context, topic string, p *kgo.FetchParti
 	if fetched.Next > offset {
 		p.Records = fetched.Records
 		p.Err = nil
-		c.resumeAt(id, kgo.EpochOffset{Epoch: NoEpoch, Offset: fetched.Next})
+		c.resumeAt(id, kgo.EpochOffset{Epoch: epoch, Offset: fetched.Next})
 	}
 }
 
@@ -114,7 +119,7 @@ func describeUnreadable(id stream.Partition, response *kmsg.FetchResponseTopicPa
 	return &records.UnreadableBatch{Partition: id, First: header.FirstOffset, Last: end - 1, Timestamp: time.UnixMilli(header.MaxTimestamp), Cause: err}
 }
 
-// nextBatchOffset returns the first offset of the second of some batches, or None if its header is not there. length is
+// nextBatchOffset returns the first offset of the batch after the first one, or None if its header is not there. length is
 // the length field of the first batch.
 func nextBatchOffset(batches []byte, length int32) int64 {
 	const (

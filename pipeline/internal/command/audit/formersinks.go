@@ -61,7 +61,7 @@ func (c *comparison) noteEqualRow() {
 	}
 }
 
-// forgetMergedRows removes those of t.equalCounts for which several former sinks have a row. Each of these may be of
+// forgetMergedRows removes the entries of t.equalCounts for which several former sinks have a row. Each of these may be of
 // another source topic, and nothing says which of them the new row includes.
 func (s *size) forgetMergedRows(t *storedTable) error {
 	if len(t.equalCounts) == 0 {

@@ -13,6 +13,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
+	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -113,14 +114,14 @@ func denied(err error) bool { return errors.Is(err, kerr.TopicAuthorizationFaile
 
 // newest returns as many of the last records as fit into a sample.
 func newest(tail *cluster.Tail) []*kgo.Record {
-	size := func(r *kgo.Record) int { return len(r.Value) }
-	records := tail.Records
-	for few := int64(sampleRecords / 2); few > 0 && sum(records, size) > sampleBytes; few /= 2 {
+	size := func(r *kgo.Record) int { return int(records.Size(r) - records.Overhead) }
+	kept := tail.Records
+	for few := int64(sampleRecords / 2); few > 0 && sum(kept, size) > sampleBytes; few /= 2 {
 		if fewer := tail.Last(few); len(fewer) > 0 {
-			records = fewer
+			kept = fewer
 		}
 	}
-	return records
+	return kept
 }
 
 func sum[T any](all []T, of func(T) int) (total int) {

@@ -139,6 +139,12 @@ func OnlyPausedLeft(w *Worker) bool {
 	return len(w.firstSize().released) > 0 && w.onlyBlockedLeft(w.firstSize())
 }
 
+// owesRevision reports whether a shard needs a revision run, or has yet to commit that one has ended.
+func (s *shard) owesRevision() bool {
+	owesCommit := slices.ContainsFunc(s.partitions, func(p *partition) bool { return !p.lastCommit.own })
+	return s.needsRevision() || owesCommit && s.readyToCommit() && !s.isHeld()
+}
+
 // stopIfOnlyBlockedLeft ends a bounded run with an error when everything else is done, and each blocked shard has been
 // refused once more since then. Paused shards count as blocked ones that get no last try, and wait for the revisions
 // of the others.
@@ -152,7 +158,7 @@ func (w *Worker) stopIfOnlyBlockedLeft(size *Size) error {
 	var problems []string
 	var causes []any
 	for _, paused := range w.releasedShards() {
-		if !paused.bounded || slices.ContainsFunc(w.sizes, (*Size).awaitsSnapshot) || w.anyShard((*shard).needsRevision) {
+		if !paused.bounded || slices.ContainsFunc(w.sizes, (*Size).awaitsSnapshot) || w.anyShard((*shard).owesRevision) {
 			return nil
 		}
 		problems = append(problems, "results for "+paused.stopped.Shard+": "+paused.stopped.Reason)

@@ -28,7 +28,7 @@ import (
 type provenance struct {
 	// Version has the fields of that header, and for an existing result also where its record is.
 	cluster.Version
-	// recordHash is that of a record in a sink which stays if the run would write the same one, or else 0 (identical.go).
+	// recordHash is the hash of the stored record if that may be left alone, or else 0 (identical.go).
 	recordHash uint64
 	// warnings are those in the header aggrun-warnings.
 	warnings stream.Warnings

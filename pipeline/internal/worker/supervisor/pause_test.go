@@ -192,8 +192,11 @@ func TestBatchRunRevisesTheHealthyTopicBeforeItFails(t *testing.T) {
 		w.play(100, 140, "t-good")
 		w.putFragile(100, 130)
 
-		for range 2 { // The second run finds nothing left to revise.
-			_, err := program.RunWith(w.World, text, program.KeepOpen)
+		for run := range 2 { // The second run finds nothing left to revise.
+			log, err := program.RunWith(w.World, text, program.KeepOpen)
+			if revised := strings.Contains(log, "Revised windows"); revised != (run == 0) {
+				t.Errorf("run %d has revised windows: %t\n%s", run, revised, log)
+			}
 			w.WantLog(fmt.Sprint(err), "topic t-bad, partition 0, offset 10", "Everything else is committed")
 			w.wantResults("t-good-updates", "6 6 7")
 		}
