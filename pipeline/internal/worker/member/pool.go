@@ -39,7 +39,7 @@ type recordPool struct {
 	current  *slab      // the slab from which the next batch is carved if it fits, or nil
 	out      int        // how many records of the slabs are out
 	period   period     // the current period
-	pollSize int        // the most records that a recent poll has had
+	pollSize int        // how many records the last poll that came back has had
 }
 
 // period is the pool's unit of time. It is long enough for the records that were out at its start to come back, and is
@@ -147,7 +147,7 @@ func (p *recordPool) put(fetches kgo.Fetches) {
 		}
 	})
 	p.current = nil // A slab that served many polls would keep the bytes of all of them alive.
-	p.pollSize = max(fetches.NumRecords(), p.pollSize/2)
+	p.pollSize = fetches.NumRecords()
 	p.countPoll()
 	p.mu.Unlock()
 	p.clearSlabs(allReturned)
