@@ -118,17 +118,17 @@ func (r Rules) markLeadIn(pos *Position) {
 // are skipped, and the series start over with a warning.
 func (r Rules) losesOnlyLeadIn(c Committed, b Bounds) bool {
 	k, _ := DecodeCheckpoint(c.Metadata, c.Offset) // Unlike decodeCommit, this keeps the lead-in of a counter that is removed.
-	return hasOnlyLeadInRows(r.Windows, &k) && b.Start <= c.Offset
+	return HasOnlyLeadInRows(r.Windows, &k) && b.Start <= c.Offset
 }
 
-// hasOnlyLeadInRows reports whether a checkpoint has had rows, and none of them belongs to a window that will be written.
-func hasOnlyLeadInRows(w stream.Windows, k *Checkpoint) bool {
+// HasOnlyLeadInRows reports whether a checkpoint has had rows, and none of them belongs to a window that will be written.
+func HasOnlyLeadInRows(w stream.Windows, k *Checkpoint) bool {
 	return IsInLeadIn(k) && k.Largest != stream.None && w.LastEnd(w.Pane(k.Largest)) <= k.Skipped
 }
 
 // OwesResults reports whether the open windows of a commit have rows that will be written, which those of a lead-in will not.
 func OwesResults(w stream.Windows, k *Checkpoint, offset int64) bool {
-	return k.Replay < offset && !hasOnlyLeadInRows(w, k) // Replay is the first offset that an open window needs.
+	return k.Replay < offset && !HasOnlyLeadInRows(w, k) // Replay is the first offset that an open window needs.
 }
 
 // IsInLeadIn reports whether some open windows of a checkpoint are computed only for the series state.

@@ -17,10 +17,10 @@ func (s *shard) isLeadIn(pane int64) bool {
 	return s.leadInThrough > s.committedThrough && s.plan.LastEnd(pane) <= s.leadInThrough
 }
 
-// hasOnlyLeadInRows reports whether the shard has had rows, and none of them belongs to a window that will be written.
+// hasOnlyLeadInRows applies the rule for commits to the whole shard, since a run ends only if the two agree.
 func (s *shard) hasOnlyLeadInRows() bool {
-	largest := s.largestTime()
-	return s.plan.FollowsAcross && largest != stream.None && s.isLeadIn(s.plan.Pane(largest))
+	whole := checkpoint.Checkpoint{Closed: s.committedThrough, Skipped: s.leadInThrough, Largest: s.largestTime()}
+	return s.plan.FollowsAcross && checkpoint.HasOnlyLeadInRows(s.plan.Windows, &whole)
 }
 
 // shareLeadIn tells all partitions of the lead-in, so that the commit of one that has joined later says so too.
