@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -58,5 +59,20 @@ func TestEndToEndTailToAFileCutsNothing(t *testing.T) {
 	got := strings.Join(strings.Fields(s.must("tail", topic).stdout), " ")
 	if !strings.Contains(got, " A B C D NOTE TOTAL ") || !strings.HasSuffix(got, " 1 2 3 4 "+note+" 123456.78") {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestTailRefusesToHoldTooMuch(t *testing.T) {
+	value := make([]byte, 1<<20)
+	var all []*kgo.Record
+	for i := range 300 {
+		all = append(all, &kgo.Record{Offset: int64(i), Value: value})
+	}
+	if _, err := new(tailing).copyLast(slices.Clone(all), 200); err == nil || !strings.Contains(err.Error(), "Give a smaller -n") {
+		t.Errorf("200 records of 1 MiB: %v", err)
+	}
+	kept, err := new(tailing).copyLast(all, 2)
+	if err != nil || len(kept) != 2 || kept[0].Offset != 298 || &kept[0].Value[0] == &value[0] {
+		t.Errorf("got %d records and %v, want copies of the last two", len(kept), err)
 	}
 }

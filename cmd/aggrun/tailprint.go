@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/display"
+	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/pipeline/results"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -70,28 +71,37 @@ const tailBytes = 128 << 20
 
 // readLast returns the last n records that are to be printed, and how many it has read.
 func (t *tailing) readLast(ctx context.Context, reader *results.Reader, n int) (past []*kgo.Record, read int, err error) {
-	held := 0
+	held := int64(0)
 	for !reader.AtEnd() && ctx.Err() == nil {
-		records, err := reader.Poll(ctx)
+		polled, err := reader.Poll(ctx)
 		if err != nil {
 			return nil, 0, err
 		}
-		t.versions.Add(records)
-		read += len(records)
-		held += results.SizeOf(records...)
-		for _, r := range records {
-			past = append(past, results.Clone(r))
-		}
+		t.versions.Add(polled)
+		past = append(past, polled...)
+		read += len(polled)
+		held += records.TotalSize(polled)
 		if held > 2*tailBytes {
-			past = t.last(past, n)
-			held = results.SizeOf(past...)
-			if held > tailBytes {
-				return nil, 0, fmt.Errorf("the last %d records have more than %d MiB. Give a smaller -n, or use --since, which "+
-					"prints records as it reads them", n, tailBytes>>20)
+			if past, err = t.copyLast(past, n); err != nil {
+				return nil, 0, err
 			}
+			held = records.TotalSize(past)
 		}
 	}
 	return t.last(past, n), read, nil
+}
+
+// copyLast is last, but returns copies, so that the memory of the other records is freed. It refuses more than tailBytes.
+func (t *tailing) copyLast(all []*kgo.Record, n int) ([]*kgo.Record, error) {
+	kept := t.last(all, n)
+	if records.TotalSize(kept) > tailBytes {
+		return nil, fmt.Errorf("the last %d records have more than %d MiB. Give a smaller -n, or use --since, which "+
+			"prints records as it reads them", n, tailBytes>>20)
+	}
+	for i, r := range kept {
+		kept[i] = results.Clone(r)
+	}
+	return kept, nil
 }
 
 // last returns the last n of some records that are to be printed.

@@ -75,3 +75,11 @@ const Overhead = int64(unsafe.Sizeof(kgo.Record{}))
 func Size(r *kgo.Record) int64 {
 	return Overhead + int64(len(r.Key)+len(startOf(r).bytes)+size(r.Headers))
 }
+
+// TotalSize returns the sum of Size over some records.
+func TotalSize(all []*kgo.Record) (bytes int64) {
+	for _, r := range all {
+		bytes += Size(r)
+	}
+	return bytes
+}

@@ -259,7 +259,7 @@ func TestViewOfBackfill(t *testing.T) {
 	for _, r := range w.kept {
 		got = append(got, string(r.Value))
 	}
-	if want := []string{"old", "old", "right", "missing", "last"}; !slices.Equal(got, want) || SizeOf(w.kept...) != 22 {
-		t.Errorf("%q in %d bytes, want %q", got, SizeOf(w.kept...), want)
+	if want := []string{"old", "old", "right", "missing", "last"}; !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/spec"
@@ -63,8 +64,8 @@ func TestViewKeepsResultsInLineProtocol(t *testing.T) {
 		Headers: []kgo.RecordHeader{{Key: "aggrun-groups", Value: []byte("host")}},
 	}})
 	got, err := newDecoder(nil).decode(t.Context(), w.kept[0])
-	if err != nil || !got.IsResult() || got.Number("mean_x") != 15 || SizeOf(w.kept...) != 62 {
-		t.Errorf("got %+v in %d bytes, %v", got, SizeOf(w.kept...), err)
+	if err != nil || !got.IsResult() || got.Number("mean_x") != 15 || records.TotalSize(w.kept) != records.Overhead+79 {
+		t.Errorf("got %+v in %d bytes, %v", got, records.TotalSize(w.kept), err)
 	}
 }
 

@@ -202,7 +202,7 @@ func (w *view) keep(polled []*kgo.Record) {
 	if backfilled { // Its old windows must not push out the last ones.
 		w.kept = withoutReplaced(w.kept)
 	}
-	if len(w.kept) > viewRecords || SizeOf(w.kept...) > viewBytes {
+	if len(w.kept) > viewRecords || records.TotalSize(w.kept) > viewBytes {
 		w.kept = trimmed(w.kept)
 	}
 }
@@ -224,24 +224,24 @@ func oldestTimes(kept, polled []*kgo.Record) map[string]time.Time {
 // their share, so that a busy topic does not push out the few results of a quiet one.
 func trimmed(all []*kgo.Record) (kept []*kgo.Record) {
 	counts := map[string]int{}
-	sizes := map[string]int{}
+	sizes := map[string]int64{}
 	for _, r := range all {
 		counts[r.Topic]++
-		sizes[r.Topic] += SizeOf(r)
+		sizes[r.Topic] += records.Size(r)
 	}
 	count := len(all)
-	size := SizeOf(all...)
+	size := records.TotalSize(all)
 	for _, r := range all {
 		tooMany := count > viewRecords && counts[r.Topic] > viewRecords/len(counts)
-		tooLarge := size > viewBytes && sizes[r.Topic] > viewBytes/len(sizes)
+		tooLarge := size > viewBytes && sizes[r.Topic] > viewBytes/int64(len(sizes))
 		if !tooMany && !tooLarge {
 			kept = append(kept, r)
 			continue
 		}
 		count--
 		counts[r.Topic]--
-		size -= SizeOf(r)
-		sizes[r.Topic] -= SizeOf(r)
+		size -= records.Size(r)
+		sizes[r.Topic] -= records.Size(r)
 	}
 	return kept
 }
@@ -251,14 +251,6 @@ func Clone(r *kgo.Record) *kgo.Record {
 	kept := records.Clone(r)
 	kept.Context = r.Context
 	return kept
-}
-
-// SizeOf returns the bytes of the keys and values of records.
-func SizeOf(all ...*kgo.Record) (bytes int) {
-	for _, r := range all {
-		bytes += len(r.Key) + len(r.Value)
-	}
-	return bytes
 }
 
 // last decodes the kept results of the series that choose returns.

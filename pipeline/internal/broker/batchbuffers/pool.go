@@ -28,8 +28,7 @@ const (
 type Pool struct {
 	mu      sync.Mutex // guards all fields, and those of the buffers
 	buffers []*buffer  // all buffers, free or not, except those that were given up
-	// These are moving sums of the sizes of recent batches, in bytes. Their ratio predicts the size of the next batch.
-	compressed, decompressed float64
+	growth  Growth
 }
 
 // buffer is memory for batches. It is free if no batch is out, and nobody is writing to it.
@@ -60,11 +59,9 @@ func (p *Pool) Decompress(batch []byte, codec kgo.CompressionCodecType, fallback
 }
 
 func (p *Pool) noteSizes(compressed, decompressed int) {
-	const decay = 0.75
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.compressed = decay*p.compressed + float64(compressed)
-	p.decompressed = decay*p.decompressed + float64(decompressed)
+	p.growth.Note(int64(compressed), int64(decompressed))
 }
 
 // beginWrite reserves a buffer that probably has room for a batch of the given compressed size. It returns nil for the
@@ -73,7 +70,7 @@ func (p *Pool) beginWrite(compressed int) *buffer {
 	const margin = 1.125
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	expected := margin * float64(compressed) * p.decompressed / max(p.compressed, 1)
+	expected := margin * float64(compressed) * p.growth.Factor()
 	if expected < 1 || expected > maxBuffer/2 {
 		return nil
 	}

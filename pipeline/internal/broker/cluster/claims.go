@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/batchbuffers"
 	"github.com/aggrun/aggrun/pipeline/internal/broker/memory"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -20,10 +21,9 @@ import (
 type meter struct {
 	batches *Decompressor
 
-	mu sync.Mutex
-	// These are moving sums of the bytes of recent batches, as they were sent and in memory.
-	sent, inMemory float64
-	brokers        map[int32]bool // those that have sent any
+	mu      sync.Mutex
+	growth  batchbuffers.Growth
+	brokers map[int32]bool // those that have sent any
 }
 
 func (m *meter) OnFetchBatchRead(broker kgo.BrokerMetadata, _ string, _ int32, batch kgo.FetchBatchMetrics) {
@@ -37,11 +37,9 @@ func (m *meter) OnFetchBatchRead(broker kgo.BrokerMetadata, _ string, _ int32, b
 	}
 	m.batches.brought.Load().Add(uncounted)
 
-	const decay = 0.9
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.sent = decay*m.sent + float64(batch.CompressedBytes)
-	m.inMemory = decay*m.inMemory + float64(batch.UncompressedBytes) + float64(overhead)
+	m.growth.Note(int64(batch.CompressedBytes), int64(batch.UncompressedBytes)+overhead)
 	m.brokers[broker.NodeID] = true
 }
 
@@ -51,14 +49,26 @@ func (m *meter) fittingFetch() int32 {
 	const least = 4 << 10
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	growth := max(m.inMemory/max(m.sent, 1), 1)
-	return int32(max(float64(memory.ReadBudget.Share()/2)/growth/float64(max(len(m.brokers), 1)), least))
+	if len(m.brokers) == 0 {
+		return memory.SmallClaim // Many clients may begin at once, and each may ask many brokers.
+	}
+	growth := max(m.growth.Factor(), 1)
+	return int32(max(float64(memory.ReadBudget.Share()/2)/growth/float64(len(m.brokers)), least))
 }
 
-// LimitFetches sets the most bytes that a fetch asks for, in all and of each partition, from the next poll on.
+// LimitFetches sets the most bytes that a fetch asks for, in all and of each partition. The budget may allow fewer.
 func (c *Consumer) LimitFetches(total, partition int32) {
 	c.totalBytes = total
 	c.partitionBytes = partition
+	c.fitFetches()
+}
+
+// FetchLimits returns the limits of LimitFetches, which at first are those of the options.
+func (c *Consumer) FetchLimits() (total, partition int32) { return c.totalBytes, c.partitionBytes }
+
+func (c *Consumer) fitFetches() {
+	fitting := c.meter.fittingFetch()
+	c.UpdateFetchMaxBytes(min(c.totalBytes, fitting), min(c.partitionBytes, fitting))
 }
 
 // AwaitTurn waits until the budget has room for what kgo has buffered, so that the next poll need not wait. The records
@@ -70,8 +80,7 @@ func (c *Consumer) AwaitTurn(ctx context.Context) {
 
 func (c *Consumer) pollInTurn(ctx context.Context) kgo.Fetches {
 	c.AwaitTurn(ctx)
-	fitting := c.meter.fittingFetch()
-	c.UpdateFetchMaxBytes(min(c.totalBytes, fitting), min(c.partitionBytes, fitting))
+	c.fitFetches()
 	fetches := c.Client.PollFetches(ctx)
 	if ctx.Err() == nil || fetches.NumRecords() > 0 { // Otherwise kgo still has what it has buffered.
 		c.polled.Store(c.batch.Polled())
@@ -94,5 +103,5 @@ func LetterLimit() stream.LetterLimit {
 func (c *Consumer) Close() {
 	c.Client.Close()
 	c.TakeClaim().Release()
-	c.batch.Polled().Release()
+	c.batch.Release()
 }

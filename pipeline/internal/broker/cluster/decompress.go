@@ -123,4 +123,7 @@ func withSmallWindow(batch []byte) []byte {
 }
 
 // Polled resets the count, and returns the claim of what was brought. The caller has to release that.
-func (d *Decompressor) Polled() *memory.Claim { return d.brought.Swap(memory.ReadBudget.Claim()) }
+func (d *Decompressor) Polled() *memory.Claim { return d.brought.Swap(d.brought.Load().Successor()) }
+
+// Release resets the count, and gives back the claim of what was brought.
+func (d *Decompressor) Release() { d.brought.Swap(memory.ReadBudget.Claim()).Release() }

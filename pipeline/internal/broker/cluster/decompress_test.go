@@ -45,7 +45,7 @@ func TestLimitsWithBuffers(t *testing.T) {
 		}
 
 		// After batches that do not compress, the large one is expected to fit into a buffer.
-		d.Polled().Release()
+		d.Release()
 		tiny, _ := compressor.Compress(new(bytes.Buffer), zeros[:1])
 		for range 100 {
 			d.Decompress(tiny, codec)
@@ -54,7 +54,7 @@ func TestLimitsWithBuffers(t *testing.T) {
 		if _, err := d.Decompress(large, codec); !errors.Is(err, kgo.ErrMaxDecompress) {
 			t.Errorf("codec %d: beyond the limit of a batch: %v", codec, err)
 		}
-		d.Polled().Release()
+		d.Release()
 	}
 }
 
@@ -108,7 +108,7 @@ func TestZstdWindowDoesNotLimitABatch(t *testing.T) {
 	if content, err := d.Decompress(zstdRuns(27, MaxBatch/blockSize), kgo.CodecZstd); err != nil || len(content) != MaxBatch {
 		t.Errorf("at the limit of a batch: %d bytes, %v", len(content), err)
 	}
-	d.Polled().Release()
+	d.Release()
 	if _, err := d.Decompress(zstdRuns(27, MaxBatch/blockSize+1), kgo.CodecZstd); !errors.Is(err, kgo.ErrMaxDecompress) {
 		t.Errorf("beyond the limit of a batch: %v", err)
 	}

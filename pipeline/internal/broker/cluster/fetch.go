@@ -93,7 +93,7 @@ const (
 func (c *Client) Fetch(
 	ctx context.Context, topic Leaders, from map[stream.Partition]int64, bytes int32, batches *Decompressor,
 ) (map[stream.Partition]Fetched, error) {
-	defer func() { batches.Polled().Release() }()
+	defer batches.Release()
 	f := fetcher{client: c.client, pauses: &c.pauses, topic: topic, from: from, bytes: bytes, batches: batches, found: map[stream.Partition]Fetched{}}
 	byLeader := map[int32][]stream.Partition{}
 	for id := range from {

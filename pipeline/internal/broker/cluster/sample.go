@@ -31,10 +31,10 @@ type sampled struct {
 	bytes   int64
 }
 
-// sample returns the committed records of some ranges by topic, or as many of the last ones as fit. Those of a partition
-// follow each other without a gap, and each topic gets at least one. parts is the number of samples that divide
-// one share. failed is as in Read.
-func (c *Client) sample(ctx context.Context, ranges Ranges, parts int64) (byTopic map[string][]*kgo.Record, failed map[string]error, err error) {
+// Sample returns the committed records of some ranges by topic, or as many of the last ones as fit. Those of a partition
+// follow each other without a gap, and each topic gets at least one. If a range is cut short, it is narrowed to the
+// records that are returned. parts is the number of samples that divide one share. failed is as in Read.
+func (c *Client) Sample(ctx context.Context, ranges Ranges, parts int64) (byTopic map[string][]*kgo.Record, failed map[string]error, err error) {
 	s := sample{claim: memory.ReadBudget.Claim(), parts: parts, partitions: map[stream.Partition]*sampled{}, hasRecords: map[string]bool{}}
 	defer s.claim.Release()
 	for id := range ranges {
@@ -55,7 +55,11 @@ func (c *Client) sample(ctx context.Context, ranges Ranges, parts int64) (byTopi
 		}
 	})
 	if err == nil {
-		_, err = c.Read(ctx, tailLimit, ends, s.replacer()) // A topic that fails only now keeps its earlier records.
+		_, err = c.Read(ctx, tailLimit, maps.Clone(ends), s.replacer()) // A topic that fails only now keeps its earlier records.
+	}
+	for id := range ends {
+		kept := s.partitions[id].records
+		ranges[id] = checkpoint.Range{From: kept[0].Offset, To: kept[len(kept)-1].Offset + 1}
 	}
 
 	byTopic = map[string][]*kgo.Record{}

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/memory"
+	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -42,5 +44,13 @@ func TestSampleKeepsTheNewestRecordsThatFit(t *testing.T) {
 	}
 	if len(kept) == 0 || bytes > memory.LargestShare+2*format.MaxValue {
 		t.Errorf("the sample has %d large records with %d bytes", len(kept), bytes)
+	}
+
+	id := stream.Partition{Topic: "a"}
+	ranges := Ranges{id: {From: 0, To: 100}}
+	found, _, err := w.client.Sample(t.Context(), ranges, 16)
+	want := checkpoint.Range{From: 100 - int64(len(found["a"])), To: 100}
+	if err != nil || want.From == 0 || ranges[id] != want {
+		t.Errorf("a sample of %d records has the range %v: %v", len(found["a"]), ranges[id], err)
 	}
 }

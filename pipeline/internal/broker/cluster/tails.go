@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/memory"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -41,6 +42,11 @@ func (c *Client) Tails(ctx context.Context, topics []string, n int64) map[string
 	return c.tails(ctx, topics, n, 1)
 }
 
+// SmallTail is Tails for one topic, with records of about the given number of bytes at most.
+func (c *Client) SmallTail(ctx context.Context, topic string, n, bytes int64) *Tail {
+	return c.tails(ctx, []string{topic}, n, max(memory.ReadBudget.Share()/bytes, 1))[topic]
+}
+
 // tails is Tails for one of several parts of a sample.
 func (c *Client) tails(ctx context.Context, topics []string, n, parts int64) map[string]*Tail {
 	tails := map[string]*Tail{}
@@ -55,7 +61,7 @@ func (c *Client) tails(ctx context.Context, topics []string, n, parts int64) map
 	var failed map[string]error
 	if err == nil {
 		few := func(topic string) int64 { return max(TailLeast, ceilDiv(n, int64(len(tails[topic].Bounds)))) }
-		found, failed, err = c.sample(ctx, LastOf(bounds, few), parts)
+		found, failed, err = c.Sample(ctx, LastOf(bounds, few), parts)
 	}
 	if err != nil && len(topics) > 1 && ctx.Err() == nil {
 		Each(topics, func(topic string) { *tails[topic] = *c.tails(ctx, []string{topic}, n, int64(len(topics)))[topic] })

@@ -83,7 +83,7 @@ func refetch(ctx context.Context, c *Client, id stream.Partition, offset int64) 
 	if err != nil {
 		return Fetched{}, err
 	}
-	defer func() { batches.Polled().Release() }()
+	defer batches.Release()
 	f := fetcher{
 		client: c.client, pauses: &c.pauses, topic: topic, from: map[stream.Partition]int64{id: offset},
 		bytes: FetchBytes, batches: batches, keepsControl: true,

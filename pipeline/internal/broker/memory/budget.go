@@ -91,6 +91,7 @@ type Claim struct {
 	budget  *Budget
 	bytes   atomic.Int64
 	hadTurn atomic.Bool
+	isEarly bool // it has counted from the start
 	share   atomic.Int64 // the share when the claim was last counted; a small claim has no limit
 }
 
@@ -99,6 +100,17 @@ func (b *Budget) Claim() *Claim {
 	c := &Claim{budget: b}
 	c.share.Store(math.MaxInt64)
 	return c
+}
+
+// Successor returns the claim for the fetch after this one. If this one is large, the next counts at once, since an answer
+// takes memory while it is still arriving. Otherwise a crowd that waits for slow brokers would look like a few readers.
+func (c *Claim) Successor() *Claim {
+	next := c.budget.Claim()
+	if c.Bytes() >= SmallClaim {
+		next.isEarly = true
+		next.count()
+	}
+	return next
 }
 
 // Bytes returns the size of the claim.
@@ -116,6 +128,11 @@ func (c *Claim) Add(n int64) {
 	if after/SmallClaim == (after-n)/SmallClaim {
 		return // The lock is not worth a small batch.
 	}
+	c.count()
+}
+
+// count notes that the claim is in use, and renews its share.
+func (c *Claim) count() {
 	b := c.budget
 	b.mu.Lock()
 	if !slices.Contains(b.waiting, c) {
@@ -147,7 +164,7 @@ func (c *Claim) AwaitTurn(ctx context.Context) {
 
 // Release gives the bytes back. It may be called more than once, and on nil.
 func (c *Claim) Release() {
-	if c == nil || c.Bytes() < SmallClaim {
+	if c == nil || c.Bytes() < SmallClaim && !c.isEarly {
 		return // It has not been counted.
 	}
 	c.budget.mu.Lock()

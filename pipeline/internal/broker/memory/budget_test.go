@@ -89,3 +89,19 @@ func TestClaimsShareTheBudget(t *testing.T) {
 		t.Errorf("one of 16 claims is full at %d bytes", c.Bytes())
 	}
 }
+
+// A reader that waits for its broker has released one poll, and does not know the size of the next.
+func TestReadersOfABacklogCountBetweenTheirPolls(t *testing.T) {
+	b := newTestBudget()
+	large, _ := admitted(t.Context(), b, SmallClaim)
+	next := large.Successor()
+	large.Release()
+	if b.Claims() != 1 {
+		t.Errorf("a reader with a backlog has %d claims", b.Claims())
+	}
+	next.Successor()
+	next.Release()
+	if b.Claims() != 0 {
+		t.Errorf("a reader that has caught up has %d claims", b.Claims())
+	}
+}

@@ -13,7 +13,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/pipeline/registry"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -66,7 +65,7 @@ func Read(ctx context.Context, c *cluster.Client, registries Registries, topic s
 			"them. Set its min.compaction.lag.ms, or use a topic with cleanup.policy=delete, which is the only way on "+
 			"services that do not offer this setting, such as MSK Serverless", topic, settings.Value[cluster.CleanupPolicy])
 	}
-	tail := c.Tails(ctx, []string{topic}, sampleRecords)[topic]
+	tail := c.SmallTail(ctx, topic, sampleRecords, sampleBytes)
 	if tail.Err != nil {
 		return nil, tail.Err
 	}
@@ -75,7 +74,7 @@ func Read(ctx context.Context, c *cluster.Client, registries Registries, topic s
 	}
 	s := &Sample{topic: topic, taken: time.Now(), order: map[string]int{}}
 	s.retention, _ = settings.Whole()
-	return s, s.decode(ctx, registries, newest(tail), tail.Last(cluster.TailLeast))
+	return s, s.decode(ctx, registries, tail.Records, tail.Last(cluster.TailLeast))
 }
 
 func exists(ctx context.Context, c *cluster.Client, topic string) error {
@@ -111,22 +110,3 @@ func errPattern(pattern string, topics []string) error {
 }
 
 func denied(err error) bool { return errors.Is(err, kerr.TopicAuthorizationFailed) }
-
-// newest returns as many of the last records as fit into a sample.
-func newest(tail *cluster.Tail) []*kgo.Record {
-	size := func(r *kgo.Record) int { return int(records.Size(r) - records.Overhead) }
-	kept := tail.Records
-	for few := int64(sampleRecords / 2); few > 0 && sum(kept, size) > sampleBytes; few /= 2 {
-		if fewer := tail.Last(few); len(fewer) > 0 {
-			kept = fewer
-		}
-	}
-	return kept
-}
-
-func sum[T any](all []T, of func(T) int) (total int) {
-	for _, one := range all {
-		total += of(one)
-	}
-	return total
-}

@@ -1,30 +1,82 @@
 package engine_test
 
 import (
+	"math/rand/v2"
 	"testing"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/format"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// The clock stands still and the letters are few, so only their bytes can make a commit due.
-func TestLargeDeadLettersAreCommittedByTheirBytes(t *testing.T) {
-	const limit = 3 * format.MaxValue
-	r := newRig(t, longPlan(t, "window: 1d, operations: sum"))
-	id := both[0]
-	for range 20 {
+const letterLimit = 3 * format.MaxValue
+
+// stepWithLetter takes a step that brings a bad record of 1 MiB, unless the partition is paused. It returns how many
+// of the partition's records are not committed.
+func (r *rig) stepWithLetter(id stream.Partition) (waiting int64) {
+	if !r.paused[id] {
 		var buffer records.Buffer
 		buffer.Reserve(1)
 		bad := &kgo.Record{Topic: id.Topic, Offset: r.ends[id], Value: make([]byte, format.MaxValue)}
-		r.must(r.serde.Decode(t.Context(), id, []*kgo.Record{bad}, &buffer))
+		r.must(r.serde.Decode(r.t.Context(), id, []*kgo.Record{bad}, &buffer))
 		r.ends[id]++
-		r.fetch.Batches = buffer.Batches
-		r.fetch.Letters = stream.LetterLimit{Bytes: limit, SizeOf: records.LetterSize}
-		r.must(r.worker.Step())
-		if waiting := r.ends[id] - r.commits[id].Offset; waiting*format.MaxValue > limit {
-			t.Fatalf("%d dead letters of a MiB wait for their commit", waiting)
+		r.fetch.Batches = append(r.fetch.Batches, buffer.Batches...)
+	}
+	r.fetch.Letters = stream.LetterLimit{Bytes: letterLimit, SizeOf: records.LetterSize}
+	r.must(r.worker.Step())
+	return r.ends[id] - r.commits[id].Offset
+}
+
+// The clock stands still and the letters are few, so only their bytes can make a commit due.
+func TestLargeDeadLettersAreCommittedByTheirBytes(t *testing.T) {
+	r := newRig(t, longPlan(t, "window: 1d, operations: sum"))
+	for range 20 {
+		if waiting := r.stepWithLetter(both[0]); waiting*format.MaxValue > letterLimit || r.paused[both[0]] {
+			t.Fatalf("%d dead letters of a MiB wait for their commit, and these partitions are paused: %v", waiting, r.paused)
 		}
+	}
+}
+
+func TestReadingWaitsForDeadLettersThatCannotBeCommitted(t *testing.T) {
+	// Each case keeps the worker from committing, and returns what ends that.
+	cases := map[string]func(*rig) (release func()){
+		"commits fail": func(r *rig) func() {
+			r.aborts = true
+			return func() { r.aborts = false }
+		},
+		"another partition replays": func(r *rig) func() {
+			r.retains = true
+			r.unsaved = true
+			r.offerMessy(rand.New(rand.NewPCG(1, 1)), both[1], 5)
+			r.must(r.worker.Step())
+			r.must(engine.Flush(r.worker))
+			r.must(r.restart(false))
+			return func() {
+				r.ends[both[1]] = 0
+				r.offerMessy(rand.New(rand.NewPCG(1, 1)), both[1], 5)
+			}
+		},
+	}
+	for name, hold := range cases {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t, longPlan(t, "window: 1d, operations: sum"))
+			release := hold(r)
+			id := both[0]
+			for range 20 {
+				r.stepWithLetter(id)
+			}
+			if !r.paused[id] || r.ends[id] > 5 || r.commits[id].Offset != 0 {
+				t.Fatalf("the worker has read %d bad records of a MiB, and committed %d", r.ends[id], r.commits[id].Offset)
+			}
+			release()
+			for range 20 {
+				r.stepWithLetter(id)
+			}
+			if r.paused[id] || r.commits[id].Offset < 15 {
+				t.Errorf("the worker has committed only %d records once it could", r.commits[id].Offset)
+			}
+		})
 	}
 }

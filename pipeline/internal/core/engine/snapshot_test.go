@@ -74,6 +74,8 @@ type rig struct {
 	narrow   bool                  // snapshots are loaded as 0.9.0 would have written them
 	retains  bool                  // the source keeps all records
 	warnings stream.Warnings       // of all results
+	aborts   bool                  // every commit fails
+	paused   map[stream.Partition]bool
 
 	worker *engine.Worker
 	serde  *records.Serde
@@ -158,6 +160,7 @@ func (r *rig) restart(accept bool) error {
 		return err
 	}
 	r.located = positions
+	r.paused = map[stream.Partition]bool{}
 	r.fetch = engine.Fetch{Events: []engine.Event{engine.Synced{Owned: both, Counts: map[string]int32{"t": 2}}, engine.Assigned{Positions: positions}}}
 	return r.worker.Step()
 }
@@ -173,6 +176,9 @@ func (r *rig) account() {
 func (r *rig) Poll(req engine.Request) (engine.Fetch, error) {
 	f := r.fetch
 	r.fetch, f.Now, f.Saves = engine.Fetch{}, r.now, !r.unsaved
+	for _, id := range slices.Concat(req.Resume, req.Pause) {
+		r.paused[id] = slices.Contains(req.Pause, id)
+	}
 	for _, u := range req.Save {
 		pointer, links := u.Links(records.StoredLayout(r.serde, "t"), r.state.Extent(), r.now)
 		r.state.Append(links...)
@@ -183,6 +189,9 @@ func (r *rig) Poll(req engine.Request) (engine.Fetch, error) {
 }
 
 func (r *rig) Commit(c *engine.Commit) (bool, error) {
+	if r.aborts {
+		return false, nil
+	}
 	r.state.Append(c.State...)
 	for _, o := range c.Offsets {
 		r.commits[o.Partition] = checkpoint.Committed{Offset: o.At, Metadata: o.Metadata}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"maps"
 	"strings"
 	"time"
 
@@ -17,7 +16,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/internal/startup/localrun"
-	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -170,8 +168,7 @@ func (c *check) findDailyRates(ctx context.Context, histories map[stream.Partiti
 
 // probe reads earlier records, until the histories show where a window begins, or that it fits in max_samples.
 func (c *check) probe(ctx context.Context, usable Topics, histories map[stream.Partition]*history, length time.Duration) {
-	const rounds = 8           // These narrow a billion offsets down to within a tenth.
-	const mostBytes = 32 << 20 // of a round
+	const rounds = 8 // These narrow a billion offsets down to within a tenth.
 	for range rounds {
 		var atMost float64
 		ranges := cluster.Ranges{}
@@ -184,19 +181,7 @@ func (c *check) probe(ctx context.Context, usable Topics, histories map[stream.P
 		if atMost <= float64(c.plan.Spec.MaxSamples) {
 			return
 		}
-		read := map[string][]*kgo.Record{}
-		unread := maps.Clone(ranges)
-		bytes := int64(0)
-		_, _ = c.cluster.Read(ctx, 10*time.Second, unread, func(r *kgo.Record) {
-			read[r.Topic] = append(read[r.Topic], records.CloneStart(r))
-			bytes += records.Size(r)
-			if bytes > mostBytes {
-				clear(unread)
-			}
-		})
-		if bytes > mostBytes {
-			return // The estimate stays as the earlier probes have left it.
-		}
+		read, _, _ := c.cluster.Sample(ctx, ranges, 1)
 		found := c.densities(ctx, usable, func(topic string) []*kgo.Record { return read[topic] })
 		if len(found) == 0 {
 			return

@@ -4,10 +4,12 @@ import (
 	"sync/atomic"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/memory"
+	"github.com/aggrun/aggrun/pipeline/records"
 )
 
 // This file makes a membership save memory while other pipelines of the process catch up too. Spare buffers and further readers
-// make a lone pipeline faster, but their memory is in no claim on the read budget.
+// make a lone pipeline faster, but their memory is in no claim on the read budget. Nor does a crowd need large fetches, because
+// the other pipelines use the processors while one waits for a broker.
 
 // claimsOfReader is how many claims a reader adds to those of its membership: the poll that it decodes, the next one, and
 // those of its chunks.
@@ -19,9 +21,13 @@ func (m *Membership) isCrowded() bool {
 }
 
 // returnChunk makes a chunk free that the worker has applied. Usually a reader then releases it, to save the worker time.
-// But that reader may be waiting for the chunk's own part of the budget.
+// But that reader may be waiting for the chunk's own part of the budget. In a crowd, the chunk also gives up its columns.
 func (m *Membership) returnChunk(c *chunk) {
-	if memory.ReadBudget.HasWaiters() || m.isCrowded() {
+	isCrowded := m.isCrowded()
+	if isCrowded {
+		c.Buffer = records.Buffer{}
+	}
+	if isCrowded || memory.ReadBudget.HasWaiters() {
 		m.releaseChunk(c)
 	}
 	m.chunkPool.put(c)

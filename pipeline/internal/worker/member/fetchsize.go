@@ -5,7 +5,6 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file decides how many bytes a reader, a client that fetches and decodes ahead of the worker, asks for at once.
@@ -57,17 +56,15 @@ type fetchSize struct {
 }
 
 // fetchSizeOf asks a new client for its limits, because Config.Options may have overridden ours.
-func fetchSizeOf(client *kgo.Client) fetchSize {
-	return fetchSize{
-		totalBytes:     client.OptValue(kgo.FetchMaxBytes).(int32),
-		partitionBytes: client.OptValue(kgo.FetchMaxPartitionBytes).(int32),
-	}
+func fetchSizeOf(client *cluster.Consumer) fetchSize {
+	total, partition := client.FetchLimits()
+	return fetchSize{totalBytes: total, partitionBytes: partition}
 }
 
 // fetchConditions are the reasons for which a reader may fetch less than its client allows.
 type fetchConditions struct {
 	smallResults  bool // the last commit had small results, or so many groups are open that the next one probably will
-	shortOfMemory bool // the process is close to its memory limit
+	shortOfMemory bool // the process is close to its memory limit, or several pipelines catch up (crowd.go)
 }
 
 // next counts a poll, and returns the limits for it, which never exceed those that the client was made with.

@@ -12,7 +12,7 @@ import (
 // Only small results are left to be computed inside their transaction. The first fetches are small,
 // later ones follow the last results, and never exceed what the client was made with.
 func TestSmallResults(t *testing.T) {
-	client, err := kgo.NewClient(kgo.FetchMaxBytes(cluster.FetchBytes), kgo.FetchMaxPartitionBytes(2000)) // it connects nowhere
+	client, err := cluster.NewConsumer(kgo.FetchMaxBytes(cluster.FetchBytes), kgo.FetchMaxPartitionBytes(2000)) // it connects nowhere
 	if err != nil {
 		t.Fatal(err)
 	}

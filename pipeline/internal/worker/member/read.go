@@ -112,7 +112,7 @@ func (r *reader) connect(offsets map[string]map[int32]kgo.Offset) error {
 	}
 	r.client.StepOver() // The worker decides what becomes of a batch that cannot be read.
 	r.ownsBytes = r.client.UseBuffers(&r.recordPool.buffers)
-	r.fetchSize = fetchSizeOf(r.client.Client)
+	r.fetchSize = fetchSizeOf(r.client)
 	return nil
 }
 
@@ -152,8 +152,8 @@ func (r *reader) run() {
 // poll, while the reader was decoding or waiting for the worker.
 func (r *reader) poll(ctx context.Context) *pollResult {
 	r.releaseFreeChunks() // A chunk that is rarely needed would otherwise hold up all memory of an old poll.
-	shortOfMemory := r.ShortOfMemory != nil && r.ShortOfMemory()
-	r.saveMemory(shortOfMemory || r.isCrowded())
+	shortOfMemory := r.ShortOfMemory != nil && r.ShortOfMemory() || r.isCrowded()
+	r.saveMemory(shortOfMemory)
 	totalBytes, partitionBytes := r.fetchSize.next(fetchConditions{
 		smallResults:  r.smallResults.Load(),
 		shortOfMemory: shortOfMemory,

@@ -118,7 +118,7 @@ func TestPollBombs(t *testing.T) {
 	for n := 0; n < batches; {
 		brought := int64(0)
 		fetches := client.PollFetches(context.Background())
-		batch.Polled().Release()
+		batch.Release()
 		for _, fe := range fetches.Errors() {
 			if !errors.Is(fe.Err, cluster.ErrEnough) {
 				t.Fatal(fe)
