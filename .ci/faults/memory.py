@@ -1,21 +1,24 @@
 """Checks that every command stays within 1 GiB on backlogs, large records and bad records.
 
 Each command runs in a control group with that limit if the machine allows one. SCALE multiplies the pipelines of `crowd`, the
-records of `large` and `bad`, and the partitions of `start`.
+records and partitions of `long`, the records of `large` and `bad`, and the partitions of `start`.
 """
 
 import base64
 import contextlib
+import json
 import os
 import random
+import threading
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import NamedTuple
 
 import harness
 from harness import AGGRUN, BROKERS, WORK, Object, expect
 from processes import Process
+from workers import await_read, stage, watch
 
 LIMIT = 1 << 30
 HOUR = 1_767_225_600_000  # in ms; all records lie in the hour that begins then
@@ -54,8 +57,8 @@ def measure(what: str, *arguments: str | Path, codes: tuple[int, ...] = (0,)) ->
             cpu = process.cpu_seconds()
             time.sleep(0.01)
     seconds = time.monotonic() - began
-    told = f"{what}: {peak >> 20} MiB, {seconds:.1f} s, {cpu:.1f} s of CPU, {'in a' if prefix else 'without a'} control group"
-    expect(peak < LIMIT and process.returncode in codes, f"{told}, exit code {process.returncode}\n{log.read_text()[-2000:]}")
+    told = f"{what}: exit code {process.returncode}, {peak >> 20} MiB, {seconds:.1f} s, {cpu:.1f} s of CPU, {'in a' if prefix else 'without a'} control group"
+    expect(peak < LIMIT and process.returncode in codes, f"{told}\n{log.read_text()[-2000:]}")
     print("ok ", told, flush=True)
     return Cost(peak, seconds - cpu)
 
@@ -64,14 +67,14 @@ def run(what: str, spec: Path, *flags: str) -> Cost:
     return measure(what, "run", "-f", spec, "--until-end", "--memory-limit", "1GiB", *flags)
 
 
-def fill(topic: str, partitions: int, values: Iterable[bytes], compresses: bool) -> None:
+def fill(topic: str, partitions: int, values: Iterable[bytes], compresses: bool, first_time: int = HOUR) -> None:
     settings = {"compression.type": "zstd" if compresses else "none", "message.max.bytes": 12_000_000, "linger.ms": 50}
     producer = harness.producer(settings)
     if topic not in harness.topics():
         harness.create_topics([topic], partitions, harness.FOR_EVER | {"max.message.bytes": "12000000"})
     unsent = 0
     for i, value in enumerate(values):
-        producer.produce(topic, value, partition=i % partitions, timestamp=HOUR + i)
+        producer.produce(topic, value, partition=i % partitions, timestamp=first_time + i)
         unsent += len(value)
         if unsent > 50e6:
             producer.flush()
@@ -84,6 +87,13 @@ def padded(count: int, size: int, compresses: bool, end: bytes = b"}") -> Iterat
     return (b'{"v":%d,"pad":"%s"%s' % (i, padding, end) for i in range(count))
 
 
+def wide(count: int, compresses: bool) -> Iterator[bytes]:
+    """Returns JSON with 100 fields, of which 90,000 records have about 150 MB."""
+    rng = random.Random(1)
+    rows = [b"".join(b',"field_%d":%d.5' % (f, rng.randrange(7 if compresses else 10**6)) for f in range(100)) for _ in range(20)]
+    return (b'{"v":%d%s}' % (i, rows[i % len(rows)]) for i in range(count))
+
+
 def spec_of(topic: str, count: int = 1, where: str = "v >= 0") -> Path:
     pipeline: Object = {"source": {"topics": [topic], "format": "json", "where": where}, "window": "1h", "operations": ["mean"]}
     names = [f"{topic}-{count}-{i}" for i in range(count)]
@@ -92,20 +102,80 @@ def spec_of(topic: str, count: int = 1, where: str = "v >= 0") -> Path:
 
 def other_commands(what: str, topic: str, spec: Path) -> None:
     """The exit codes 1 and 2 are for what these commands find in the records."""
-    for verb, *flags in (["plan"], ["backfill", "--overwrite", *RANGE], ["audit", *RANGE], ["explain", "--at", "2026-01-01T00:30:00Z"]):
+    explain = ["explain", "--at", "2026-01-01T00:30:00Z", "--only", min(json.loads(spec.read_text())["pipelines"])]
+    for verb, *flags in (["plan"], ["backfill", "--overwrite", *RANGE], ["audit", *RANGE], explain):
         measure(f"{what}: {verb}", verb, "-f", spec, *flags, codes=(0, 1, 2))
     measure(f"{what}: init", "init", topic, codes=(0, 1))
     measure(f"{what}: tail", "tail", topic, "-n", "200", codes=(0, 1))
 
 
 def crowd(topic: str, scale: int, compresses: bool) -> None:
-    """Pipelines with little state catch up on 150 MB of JSON with 100 fields."""
-    rng = random.Random(1)
-    rows = [b"".join(b',"field_%d":%d.5' % (f, rng.randrange(7 if compresses else 10**6)) for f in range(100)) for _ in range(20)]
-    fill(topic, 4, (b'{"v":%d%s}' % (i, rows[i % len(rows)]) for i in range(90_000)), compresses)
+    """Pipelines with little state catch up on the same topic."""
+    fill(topic, 4, wide(90_000, compresses), compresses)
     one = run(f"{topic}: one pipeline", spec_of(topic))
-    many = run(f"{topic}: {12 * scale} pipelines", spec_of(topic, 12 * scale))
+    many = run(f"{topic}: {12 * scale} pipelines", spec_of(topic, 12 * scale), "--close-open")
     expect(scale > 1 or many.peak <= 2 * one.peak, "twelve pipelines need more than twice the memory of one")
+    other_commands(topic, topic, spec_of(topic, 12 * scale))
+
+
+def long(topic: str, scale: int, compresses: bool) -> None:
+    """Twelve pipelines catch up on more partitions and records."""
+    fill(topic, 4 * scale, wide(90_000 * scale, compresses), compresses)
+    run(f"{topic}: 12 pipelines", spec_of(topic, 12))
+
+
+def time_results(topic: str, sink: str, delays: dict[float, float], stop: threading.Event) -> None:
+    """Sends live records, and notes by the end of each window how many seconds later its result has arrived."""
+    producer = harness.producer()
+    with contextlib.closing(watch([sink])) as reader:
+        while not stop.is_set():
+            producer.produce(topic, b'{"v":1}')
+            producer.flush()
+            while message := reader.poll(0.1):
+                end = json.loads(message.value() or b"")["time"] + 0.5
+                delays[end] = time.time() - end
+
+
+def neighbour(topic: str, _scale: int, compresses: bool) -> None:
+    """A live pipeline writes a window each second, while eleven others catch up, keep up, or are blocked by their sinks."""
+    live, sink, others = f"{topic}-live", f"{topic}-sink", [f"{topic}-{i}" for i in range(11)]
+    harness.create_topics([live, sink, *others], 1, harness.FOR_EVER)
+    fill(topic, 4, wide(90_000, compresses), compresses)
+    sources = {sink: (live, "1s")} | dict.fromkeys(others, (topic, "10s"))
+    plain = {name: stage(source, name, window, operations=["mean"]) for name, (source, window) in sources.items()}
+    spec = harness.write_spec(topic, {name: harness.short_wait(pipeline) for name, pipeline in plain.items()})
+    log = WORK / f"{topic}.log"
+    delays: dict[float, float] = {}
+
+    def worst_delay(wait: Callable[[], object]) -> float:
+        """Returns the worst delay of the windows that end during a wait, or in the five seconds after it."""
+        began = time.time()
+        wait()
+        ended = time.time() + 5
+        harness.until("the live results", lambda: max(delays.copy(), default=0) > ended)
+        return max(delay for end, delay in delays.copy().items() if began <= end <= ended)
+
+    def catch_up() -> None:
+        for name in others:
+            await_read(name, topic)
+
+    def block() -> None:
+        for name in others:
+            harness.configure_topic(name, {"max.message.bytes": "100"})
+        fill(topic, 4, wide(90_000, compresses), compresses, first_time=HOUR + 100_000)
+        harness.until("eleven blocked pipelines", lambda: log.read_text().count("sink-blocked") >= len(others))
+
+    stop = threading.Event()
+    with harness.start(spec, log, "--memory-limit", "1GiB"), contextlib.ExitStack() as stack:
+        timer = threading.Thread(target=time_results, args=(live, sink, delays, stop))
+        timer.start()
+        stack.callback(timer.join)
+        stack.callback(stop.set)
+        harness.until("the first live result", lambda: delays)
+        behind, usual, blocked = map(worst_delay, (catch_up, lambda: None, block))
+    told = f"{topic}: results come after {usual:.1f} s, {behind:.1f} s beside a backlog, and {blocked:.1f} s beside blocked pipelines"
+    expect(max(behind, blocked) < usual + 5, told)
+    print("ok ", told, flush=True)
 
 
 def large(topic: str, scale: int, compresses: bool) -> None:
@@ -135,10 +205,11 @@ def start(topic: str, scale: int, compresses: bool) -> None:
     fill(topic, 64 * scale, padded(17 * 64 * scale, 900_000, compresses), compresses)
     cost = run(f"{topic}: run", spec_of(topic), "--start", "latest")
     expect(cost.idle < 10, f"the start has waited for {cost.idle:.0f} s")
+    other_commands(topic, topic, spec_of(topic))
 
 
 def main() -> None:
-    parts = {part.__name__: part for part in (crowd, large, bad, start)}
+    parts = {part.__name__: part for part in (crowd, long, neighbour, large, bad, start)}
     options = harness.options(parts, scale=1, kinds="zstd,plain")
     for name in options.parts:
         for kind in options.kinds.split(","):

@@ -32,8 +32,8 @@ const (
 	blocksFor = 2 * time.Second
 	// forgottenAfter is when a claim counts as released, as those of a pipeline that has ended in the middle of a poll.
 	forgottenAfter = time.Minute
-	// turnCheck is how often a claim that waits looks whether it is its turn.
-	turnCheck = 2 * time.Millisecond
+	// TurnCheck is how often a claim that waits looks whether it is its turn.
+	TurnCheck = 2 * time.Millisecond
 )
 
 // Budget is a number of bytes that claims share. It is safe for concurrent use.
@@ -154,7 +154,7 @@ func (c *Claim) AwaitTurn(ctx context.Context) {
 	b.waiting = append(b.waiting, c)
 	for ctx.Err() == nil && (b.waiting[0] != c || b.isFull()) {
 		b.mu.Unlock()
-		time.Sleep(turnCheck)
+		time.Sleep(TurnCheck)
 		b.mu.Lock()
 	}
 	b.waiting = slices.DeleteFunc(b.waiting, func(other *Claim) bool { return other == c })

@@ -1,7 +1,9 @@
 package member
 
 import (
+	"context"
 	"sync/atomic"
+	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/memory"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -57,6 +59,14 @@ func (r *reader) saveMemory(saves bool) {
 		r.client.UseBuffers(nil)
 	} else {
 		r.client.UseBuffers(&r.recordPool.buffers)
+	}
+}
+
+// awaitWorker waits until the worker has taken all decoded chunks, or until ctx ends. The budget does not hold back a reader
+// whose worker is stuck in a commit, so each pipeline would otherwise fill all its chunks.
+func (r *reader) awaitWorker(ctx context.Context) {
+	for len(r.decoded) > 0 && ctx.Err() == nil {
+		time.Sleep(memory.TurnCheck)
 	}
 }
 

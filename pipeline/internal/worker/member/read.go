@@ -154,6 +154,9 @@ func (r *reader) poll(ctx context.Context) *pollResult {
 	r.releaseFreeChunks() // A chunk that is rarely needed would otherwise hold up all memory of an old poll.
 	shortOfMemory := r.ShortOfMemory != nil && r.ShortOfMemory() || r.isCrowded()
 	r.saveMemory(shortOfMemory)
+	if shortOfMemory {
+		r.awaitWorker(ctx)
+	}
 	totalBytes, partitionBytes := r.fetchSize.next(fetchConditions{
 		smallResults:  r.smallResults.Load(),
 		shortOfMemory: shortOfMemory,
