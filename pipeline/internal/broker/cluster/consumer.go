@@ -80,13 +80,14 @@ func (c *Consumer) PollFetches(ctx context.Context) kgo.Fetches {
 		for _, topic := range fetch.Topics {
 			for i := range topic.Partitions {
 				p := &topic.Partitions[i]
-				if len(p.Records) > 0 && isTooLarge(p.Err) {
-					c.resumeAfter(p.Records[len(p.Records)-1])
+				id := stream.Partition{Topic: topic.Topic, ID: p.Partition}
+				if n := len(p.Records); n > 0 && isTooLarge(p.Err) {
+					c.resumeAfter(id, Fetched{Records: p.Records, Next: p.Records[n-1].Offset + 1})
 				}
 				offset, isUnreadable := unreadableAt(p.Err)
 				p.Err = errorOf(*p)
 				if c.stepsOver && isUnreadable && p.Err != nil {
-					c.stepOver(ctx, topic.Topic, p, offset)
+					c.stepOver(ctx, id, p, offset)
 				}
 			}
 		}
@@ -94,14 +95,12 @@ func (c *Consumer) PollFetches(ctx context.Context) kgo.Fetches {
 	return fetches
 }
 
-// resumeAfter makes kgo fetch a partition again, which it stops doing at a batch beyond MaxBatch.
-func (c *Consumer) resumeAfter(last *kgo.Record) {
-	next := kgo.EpochOffset{Epoch: last.LeaderEpoch, Offset: last.Offset + 1}
-	c.resumeAt(stream.Partition{Topic: last.Topic, ID: last.Partition}, next)
-}
-
-// resumeAt makes kgo continue a partition at an offset.
-func (c *Consumer) resumeAt(id stream.Partition, next kgo.EpochOffset) {
+// resumeAfter makes kgo continue a partition after what was fetched. kgo stops fetching at a batch beyond MaxBatch.
+func (c *Consumer) resumeAfter(id stream.Partition, fetched Fetched) {
+	next := kgo.EpochOffset{Epoch: NoEpoch, Offset: fetched.Next}
+	if n := len(fetched.Records); n > 0 {
+		next.Epoch = fetched.Records[n-1].LeaderEpoch
+	}
 	c.SetOffsets(map[string]map[int32]kgo.EpochOffset{id.Topic: {id.ID: next}})
 }
 

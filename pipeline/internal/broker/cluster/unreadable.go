@@ -39,16 +39,11 @@ func (c *Consumer) StepOver() { c.stepsOver = true }
 
 // stepOver fetches the batch at an offset again, and replaces the error of p with the records that it gets. If the batch
 // cannot be read at this attempt either, p gets a stand-in.
-func (c *Consumer) stepOver(ctx context.Context, topic string, p *kgo.FetchPartition, offset int64) {
+func (c *Consumer) stepOver(ctx context.Context, id stream.Partition, p *kgo.FetchPartition, offset int64) {
 	// The end of ctx only cuts a poll short, and must not turn the batch back into an error.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), refetchLimit)
 	defer cancel()
-	id := stream.Partition{Topic: topic, ID: p.Partition}
 	fetched, err := refetch(ctx, &Client{client: c.Client}, id, offset)
-	epoch := int32(NoEpoch)
-	if n := len(fetched.Records); n > 0 && err == nil {
-		epoch = fetched.Records[n-1].LeaderEpoch
-	}
 	if batch, ok := errors.AsType[*records.UnreadableBatch](err); ok {
 		fetched = Fetched{Records: []*kgo.Record{batch.StandIn()}, Next: batch.Last + 1}
 	} else if err != nil {
@@ -57,7 +52,7 @@ func (c *Consumer) stepOver(ctx context.Context, topic string, p *kgo.FetchParti
 	if fetched.Next > offset {
 		p.Records = fetched.Records
 		p.Err = nil
-		c.resumeAt(id, kgo.EpochOffset{Epoch: epoch, Offset: fetched.Next})
+		c.resumeAfter(id, fetched)
 	}
 }
 
