@@ -64,25 +64,27 @@ func (s *shard) isHeld() bool { return s.blocked != nil || s.paused != nil }
 // withoutPaused pauses the shards that have met a Kafka batch which cannot be read, and returns the batches of the others.
 func (w *Worker) withoutPaused(batches []stream.Batch) ([]stream.Batch, error) {
 	size := w.firstSize()
+	anyIsPaused := false
 	for i := range batches {
 		b := &batches[i]
 		s, p := size.find(b.Partition)
-		if p == nil || s.paused != nil {
+		if p == nil {
 			continue
 		}
 		p.cutAtBound(b)
-		if cause := size.plan.CheckReadable(b); cause != nil {
+		if cause := size.plan.CheckReadable(b); cause != nil && s.paused == nil {
 			if err := s.pause(cause, w.now); err != nil {
 				return nil, err
 			}
 		}
+		anyIsPaused = anyIsPaused || s.paused != nil
+	}
+	if !anyIsPaused {
+		return batches, nil
 	}
 	isOfPaused := func(b stream.Batch) bool {
 		s, _ := size.find(b.Partition)
 		return s != nil && s.paused != nil
-	}
-	if !slices.ContainsFunc(batches, isOfPaused) {
-		return batches, nil
 	}
 	return slices.DeleteFunc(slices.Clone(batches), isOfPaused), nil // The slice belongs to the client.
 }
