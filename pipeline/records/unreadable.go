@@ -19,6 +19,9 @@ type UnreadableBatch struct {
 	First, Last int64     // its first and its last offset
 	Timestamp   time.Time // the largest of its records according to its header, or -1 ms if that is not known
 	Cause       error     // says where the batch is, and what is wrong with it
+	// EndUnknown says that its header is unusable, so that the next batch cannot be found. First is then the offset at which
+	// reading has failed, Last is the last one of the log, and Timestamp is the time of reading.
+	EndUnknown bool
 }
 
 func (u *UnreadableBatch) Error() string { return u.Cause.Error() }
@@ -54,4 +57,5 @@ func (rs *rowDecoder) addWithoutValue(r *kgo.Record) {
 	bad := rs.bad(r, u.Error())
 	bad.Kind = stream.BadBatch
 	bad.Preceding = u.Last - u.First
+	bad.EndUnknown = u.EndUnknown
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -44,6 +45,13 @@ func (c *Consumer) stepOver(ctx context.Context, id stream.Partition, p *kgo.Fet
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), refetchLimit)
 	defer cancel()
 	fetched, err := refetch(ctx, &Client{client: c.Client}, id, offset)
+	if errors.Is(err, retry.ErrCorrupt) && !canStepOver(err) {
+		cause := fmt.Errorf("topic %s, partition %d, offset %d: the header of a batch of records is damaged", id.Topic, id.ID, offset)
+		err = &records.UnreadableBatch{
+			Partition: id, First: offset, Last: max(p.HighWatermark-1, offset), EndUnknown: true,
+			Timestamp: time.Now(), Cause: retry.Because(err, cause),
+		}
+	}
 	if batch, ok := errors.AsType[*records.UnreadableBatch](err); ok {
 		fetched = Fetched{Records: []*kgo.Record{batch.StandIn()}, Next: batch.Last + 1}
 	} else if err != nil {
@@ -56,7 +64,7 @@ func (c *Consumer) stepOver(ctx context.Context, id stream.Partition, p *kgo.Fet
 	}
 }
 
-// canStepOver reports whether err is about a batch that cannot be read, but whose end is known.
+// canStepOver reports whether err is about a batch that cannot be read, and for which there is a stand-in.
 func canStepOver(err error) bool { return errors.As(err, new(*records.UnreadableBatch)) }
 
 // firstOffsetOf returns the offset of a record, or the first one of the batch for which it stands in.

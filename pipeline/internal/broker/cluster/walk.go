@@ -34,7 +34,7 @@ type step struct {
 // walk calls visit for the records of each range, in the order of offsets, until visit returns false or the range
 // ends. If the last offsets of a range were removed, the last step lies beyond it.
 //
-// A batch that cannot be read is one step, with its last offset and its largest timestamp.
+// A batch that cannot be read is one step, with its first offset and its largest timestamp.
 func (c *Client) walk(ctx context.Context, ranges Ranges, visit func(stream.Partition, step) bool) error {
 	left := maps.Clone(ranges)
 	for id, r := range left {
@@ -107,7 +107,8 @@ func (all Ranges) visit(id stream.Partition, fetched []*kgo.Record, visit func(s
 		if rec.Offset < r.From { // the log was truncated, and the consumer has gone back to its start
 			continue
 		}
-		s := step{offset: rec.Offset, timestamp: rec.Timestamp.UnixMilli(), marker: rec.Attrs.IsControl(), removed: max(firstOffsetOf(rec)-r.From, 0)}
+		first := max(firstOffsetOf(rec), r.From)
+		s := step{offset: first, timestamp: rec.Timestamp.UnixMilli(), marker: rec.Attrs.IsControl(), removed: first - r.From}
 		r.From = rec.Offset + 1
 		if !visit(id, s) || r.From >= r.To {
 			return false

@@ -67,7 +67,7 @@ var (
 		},
 	}
 	// A source's corrupt batch pauses only its shard, so this kind is for the other topics that a pipeline reads.
-	Corrupt = &Kind{Meaning: "a batch of records in a topic other than a source is damaged, or the length or magic byte of any batch", Starting: Wait, Running: Wait, Lasting: true, own: ErrCorrupt}
+	Corrupt = &Kind{Meaning: "a batch of records in a topic other than a source is damaged", Starting: Wait, Running: Wait, Lasting: true, own: ErrCorrupt}
 	Invalid = &Kind{
 		Meaning: "a sink's name, configuration or schema was rejected", Starting: Stop, Running: Stop,
 		brokers: []*kerr.Error{

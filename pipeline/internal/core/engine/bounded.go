@@ -52,7 +52,7 @@ func cutBatch(b *stream.Batch, stopOffset int64) {
 	rows, _ := slices.BinarySearch(b.Offsets, stopOffset)
 	b.Offsets = b.Offsets[:rows]
 	for i := range b.Bad {
-		if b.Bad[i].Offset >= stopOffset {
+		if b.Bad[i].FirstOffset() >= stopOffset {
 			b.Bad = b.Bad[:i]
 			break
 		}

@@ -53,7 +53,12 @@ func (p Opened) WarnsOf(id stream.Partition, bad *stream.BadRecord) bool {
 // CheckReadable returns a Stop if b has a Kafka batch that cannot be read, and that the spec does not dismiss.
 func (p Opened) CheckReadable(b *stream.Batch) error {
 	for i := range b.Bad {
-		if bad := &b.Bad[i]; bad.Kind == stream.BadBatch && !p.Dismisses(b.Partition, bad.FirstOffset()) {
+		bad := &b.Bad[i]
+		if bad.EndUnknown {
+			return stream.Stopf("%s. It cannot be dismissed, because its end is unknown. Make a replica with an intact copy the "+
+				"leader, or delete the partition's records up to a later batch and start once with --accept-offsets", bad.Reason)
+		}
+		if bad.Kind == stream.BadBatch && !p.Dismisses(b.Partition, bad.FirstOffset()) {
 			return stream.Stopf("%s. To go on without its %s, add %s to source.dismiss",
 				bad.Reason, words.Plural(bad.Preceding+1, "record"), PositionOf(b.Partition, bad.FirstOffset()))
 		}

@@ -104,6 +104,8 @@ type BadRecord struct {
 	Deleted int   // under LeftOut: how many of them are deletions of a change stream
 	// Preceding is how many offsets before Offset belong to it too. It is 0 unless the kind is BadBatch.
 	Preceding int64
+	// EndUnknown is set for a BadBatch that stands for the rest of its log, because nobody can tell where it ends.
+	EndUnknown bool
 
 	// These say which windows lack the record, unless it is LeftOut.
 	Timestamp int64   // its Kafka timestamp in ns, or 0 if it has no usable one

@@ -30,6 +30,8 @@ type troubled struct {
 	damages atomic.Bool
 	// heals ends the damage after the first response that has it.
 	heals atomic.Bool
+	// alsoChanges damages the header of such a batch too, unless it is nil.
+	alsoChanges atomic.Pointer[func(header []byte)]
 }
 
 var badPartition = stream.Partition{Topic: "t-bad"}
@@ -64,6 +66,12 @@ func (c damagingConn) Write(response []byte) (int, error) {
 	if c.world.damages.Load() && bytes.Contains(response, []byte("FRAGILE")) {
 		c.world.damages.Store(!c.world.heals.Load())
 		response = bytes.ReplaceAll(response, []byte("FRAGILE"), []byte("FRAGILF"))
+		if change := c.world.alsoChanges.Load(); change != nil {
+			const producerAt, headerSize = 43, 61 // The batch has no producer, so its 14 bytes for that are all 0xff.
+			before, _, _ := bytes.Cut(response, []byte("FRAGILF"))
+			start := bytes.LastIndex(before, bytes.Repeat([]byte{0xff}, 14)) - producerAt
+			(*change)(response[start : start+headerSize])
+		}
 	}
 	return c.Conn.Write(response)
 }
@@ -161,6 +169,56 @@ func TestUnreadableBatchPausesOnlyItsShard(t *testing.T) {
 			w.wantPaused(p, "topic t-bad, partition 0, offset 10", cause)
 		}))
 	}
+}
+
+// The batch is there before the worker starts, so the checks of the start meet it too.
+func TestDamagedHeaderPausesOnlyItsShard(t *testing.T) {
+	for name, c := range map[string]struct {
+		change      func(header []byte)
+		isCompacted bool
+	}{
+		"length":                     {change: func(header []byte) { header[9] = 1 }},
+		"magic byte":                 {change: func(header []byte) { header[16] = 3 }},
+		"zeros in a compacted topic": {change: func(header []byte) { clear(header) }, isCompacted: true},
+	} {
+		t.Run(name, world.Virtually(func(t *testing.T) {
+			w := newTroubled(t)
+			if c.isCompacted {
+				w.compactBadTopic()
+			}
+			w.alsoChanges.Store(&c.change)
+			w.play(0, 100, "t-good", "t-bad")
+			w.play(100, 130, "t-good")
+			w.putFragile(100, 130)
+			w.play(130, 150, "t-good", "t-bad")
+			text := troubledSpec(dismissal, countPerMinute) // The entry must not skip the records after the batch.
+			p := program.LaunchSpec(w.World, text)
+			w.play(150, 190, "t-good", "t-bad")
+
+			time.Sleep(2 * time.Second)
+			w.wantResults("t-good", "6 6 6")
+			w.wantResults("t-bad", "6")
+			w.wantPaused(p, "topic t-bad, partition 0, offset 10: the header", "cannot be dismissed")
+			_ = p.Stop()
+			if t.Failed() {
+				return // The backfill might never end.
+			}
+			_, _, err := program.Backfill(w.World, text, kafka.BackfillRequest{From: w.start, Mode: kafka.BackfillOverwrite})
+			w.WantLog(fmt.Sprint(err), "cannot be dismissed")
+
+			w.damages.Store(false)
+			program.MustRun(w.World, text)
+			w.wantResults("t-bad", "6 6 6 1")
+		}))
+	}
+}
+
+// compactBadTopic replaces t-bad with an empty compacted topic.
+func (w *troubled) compactBadTopic() {
+	if err := w.Fake.DeleteTopic("t-bad"); err != nil {
+		w.T.Fatal(err)
+	}
+	w.Create("t-bad", map[string]string{"cleanup.policy": "compact", "min.compaction.lag.ms": world.DaysMS(7)})
 }
 
 // The second fetch brings an intact copy, as it does from the leader if only a follower is damaged.
