@@ -27,7 +27,7 @@ func (v *version) sampleFindings() (found []finding.Finding) {
 	s, source := v.sample, v.Spec.Sources[0]
 	switch {
 	case v.stopped != nil:
-		return []finding.Finding{finding.New(finding.WouldStop, "Recent records would stop the pipeline: %s",
+		return []finding.Finding{finding.New(finding.WouldStop, "Recent records would stop the pipeline or pause a shard: %s",
 			words.Stop(v.stopped.Error())).At(v.Spec, "")}
 	case s == nil || s.Records() == 0:
 		return v.unknownResultNames()
