@@ -75,6 +75,8 @@ type hold struct {
 	nextOffset int64
 	// earliestWaiting is the earliest event time of the records that wait, or math.MaxInt64 if none does.
 	earliestWaiting int64
+	// latestSeen is the largest event time that the gate has looked at since the partition was last read again, or None.
+	latestSeen int64
 	// wakeHorizon says when the partition is read again: as soon as the horizon is above it. It is math.MaxInt64 if no
 	// record waits.
 	wakeHorizon int64
@@ -104,6 +106,7 @@ func (g *gate) restore(p *partition, pos checkpoint.Position) {
 		runStartedAt:      math.MaxInt64,
 		nextOffset:        p.offsets.applied,
 		earliestWaiting:   math.MaxInt64,
+		latestSeen:        stream.None,
 		wakeHorizon:       math.MaxInt64,
 		earliestRereading: math.MaxInt64,
 	}
@@ -231,6 +234,11 @@ func (g *gate) lookAhead(p *partition, b *stream.Batch, now int64) error {
 		return err
 	}
 	g.warnOfWaiting(p, b, timeLimit, now)
+	for _, eventTime := range b.Times[:len(b.Offsets)] {
+		if eventTime <= timeLimit {
+			h.latestSeen = max(h.latestSeen, eventTime)
+		}
+	}
 	if h.earliestWaiting < s.closedThrough {
 		s.resetClosedThrough() // A span that is closed but not committed may still need a record that waits.
 	}
@@ -425,6 +433,7 @@ func (h *hold) rewind(p *partition) {
 	h.nextOffset = p.offsets.applied
 	h.earliestRereading = min(h.earliestRereading, h.earliestWaiting)
 	h.earliestWaiting = math.MaxInt64
+	h.latestSeen = stream.None
 	h.wakeHorizon = math.MaxInt64
 	h.hasUnknownSchema = false
 	// Request.Again also resumes the partition, whoever has paused it.

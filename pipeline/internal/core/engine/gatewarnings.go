@@ -56,7 +56,7 @@ func (g *gate) warnBeforeWaiting(p *partition, b *stream.Batch, r warned.Rejecti
 	}
 
 	// The record follows one that waits, which may have been in an earlier batch.
-	undated := warned.Undated{Grace: int64(g.shard.plan.Spec.Window.Grace), Largest: earliestWaiting}
+	undated := warned.Undated{Grace: int64(g.shard.plan.Spec.Window.Grace), Largest: max(earliestWaiting, g.holds[p].latestSeen)}
 	for row, offset := range b.Offsets {
 		if offset < r.Offset && b.Times[row] <= r.TimeLimit {
 			undated.Pass(b.Times[row])
