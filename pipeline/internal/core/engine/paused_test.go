@@ -23,6 +23,15 @@ func (c *meddling) Poll(r Request) (Fetch, error) {
 	return fetch, err
 }
 
+// The stand-in for a damaged header reaches to the end of the log, which can lie beyond the bound of a run.
+func TestBoundKeepsABatchThatBeginsBeforeIt(t *testing.T) {
+	b := stream.Batch{Next: 30, Bad: []stream.BadRecord{{Offset: 29, Preceding: 19, Kind: stream.BadBatch, EndUnknown: true}}}
+	cutBatch(&b, 20)
+	if len(b.Bad) != 1 {
+		t.Error("the run would reach its bound without the offsets 10 to 19")
+	}
+}
+
 // A rebalance that leaves a paused shard with its worker does not revive it, but the shard starts afresh if it has been away.
 func TestPausedShardThroughRebalances(t *testing.T) {
 	c := &meddling{refusing: newRefusing(testkit.Compiled(t, seconds), stream.None, azimuth, elevation)}

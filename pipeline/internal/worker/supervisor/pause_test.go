@@ -193,22 +193,18 @@ func TestDamagedHeaderPausesOnlyItsShard(t *testing.T) {
 			w.play(130, 150, "t-good", "t-bad")
 			text := troubledSpec(dismissal, countPerMinute) // The entry must not skip the records after the batch.
 			p := program.LaunchSpec(w.World, text)
-			w.play(150, 190, "t-good", "t-bad")
+			w.play(150, 200, "t-good", "t-bad")
 
 			time.Sleep(2 * time.Second)
 			w.wantResults("t-good", "6 6 6")
-			w.wantResults("t-bad", "6")
 			w.wantPaused(p, "topic t-bad, partition 0, offset 10: the header", "cannot be dismissed")
 			_ = p.Stop()
-			if t.Failed() {
-				return // The backfill might never end.
-			}
-			_, _, err := program.Backfill(w.World, text, kafka.BackfillRequest{From: w.start, Mode: kafka.BackfillOverwrite})
+			_, _, err := program.Backfill(w.World, strings.Replace(text, "out-", "out-again-", 1), kafka.BackfillRequest{From: w.start})
 			w.WantLog(fmt.Sprint(err), "cannot be dismissed")
 
 			w.damages.Store(false)
 			program.MustRun(w.World, text)
-			w.wantResults("t-bad", "6 6 6 1")
+			w.wantResults("t-bad", "6 6 6 2")
 		}))
 	}
 }
