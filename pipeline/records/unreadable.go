@@ -18,6 +18,7 @@ type UnreadableBatch struct {
 	Partition   stream.Partition
 	First, Last int64     // its first and its last offset
 	Timestamp   time.Time // the largest of its records according to its header, or -1 ms if that is not known
+	Began       time.Time // the timestamp of its first record, or -1 ms if that is not known
 	Cause       error     // says where the batch is, and what is wrong with it
 	// EndUnknown says that its header is unusable, so that the next batch cannot be found. First is then the offset at which
 	// reading has failed, Last is the last one of the log, and Timestamp is the time of reading.
@@ -58,4 +59,5 @@ func (rs *rowDecoder) addWithoutValue(r *kgo.Record) {
 	bad.Kind = stream.BadBatch
 	bad.Preceding = u.Last - u.First
 	bad.EndUnknown = u.EndUnknown
+	bad.Began, _ = eventTime(&kgo.Record{Timestamp: u.Began}) // It is 0 if the time is not usable.
 }

@@ -65,7 +65,10 @@ func (c *Client) ReadBacklogs(ctx context.Context, b Backlogs, links []stages.Li
 	failed, err := c.Read(ctx, noTimeLimit, b.stable, func(r *kgo.Record) {
 		addToBacklog(b.ByPartition[stream.Partition{Topic: r.Topic, ID: r.Partition}], r, byTopic[r.Topic].Writer)
 	})
-	maps.DeleteFunc(failed, func(_ string, err error) bool { return canStepOver(err) }) // The worker reports such a batch.
+	// A batch that cannot be read may have results of any window, so all windows stay open. The worker reports the batch.
+	maps.DeleteFunc(b.ByPartition, func(id stream.Partition, _ *stages.Backlog) bool { return canStepOver(failed[id.Topic]) })
+	maps.DeleteFunc(b.unstable, func(id stream.Partition, _ checkpoint.Range) bool { return b.ByPartition[id] == nil })
+	maps.DeleteFunc(failed, func(_ string, err error) bool { return canStepOver(err) })
 	if err := cmp.Or(err, errors.Join(slices.Collect(maps.Values(failed))...)); err != nil {
 		return err
 	}

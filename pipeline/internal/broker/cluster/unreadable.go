@@ -49,7 +49,7 @@ func (c *Consumer) stepOver(ctx context.Context, id stream.Partition, p *kgo.Fet
 		cause := fmt.Errorf("topic %s, partition %d, offset %d: the header of a batch of records is damaged", id.Topic, id.ID, offset)
 		err = &records.UnreadableBatch{
 			Partition: id, First: offset, Last: max(p.HighWatermark-1, offset), EndUnknown: true,
-			Timestamp: time.Now(), Cause: retry.Because(err, cause),
+			Began: time.UnixMilli(-1), Timestamp: time.Now(), Cause: retry.Because(err, cause),
 		}
 	}
 	if batch, ok := errors.AsType[*records.UnreadableBatch](err); ok {
@@ -116,10 +116,17 @@ func describeUnreadable(id stream.Partition, response *kmsg.FetchResponseTopicPa
 	if header.MaxTimestamp < header.FirstTimestamp {
 		header.MaxTimestamp = -1
 	}
+	const logAppendTime = 1 << 3 // All records of a batch with this attribute have its largest timestamp.
+	if header.MaxTimestamp < 0 || header.Attributes&logAppendTime != 0 {
+		header.FirstTimestamp = header.MaxTimestamp
+	}
 	if !IsStop(err) { // The error of a batch that is too large has its position already.
 		err = fmt.Errorf("topic %s, partition %d, offset %d: a batch of records is damaged (%w)", id.Topic, id.ID, header.FirstOffset, err)
 	}
-	return &records.UnreadableBatch{Partition: id, First: header.FirstOffset, Last: end - 1, Timestamp: time.UnixMilli(header.MaxTimestamp), Cause: err}
+	return &records.UnreadableBatch{
+		Partition: id, First: header.FirstOffset, Last: end - 1, Cause: err,
+		Began: time.UnixMilli(header.FirstTimestamp), Timestamp: time.UnixMilli(header.MaxTimestamp),
+	}
 }
 
 // nextBatchOffset returns the first offset of the batch after the first one, or None if its header is not there. length is

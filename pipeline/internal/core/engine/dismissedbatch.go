@@ -25,11 +25,16 @@ func (p *partition) noteSteppedOver(bad *stream.BadRecord) (isNew bool) {
 }
 
 // stepOver is called for a batch whose records the windows would have got. If they have counted before, they may have
-// been in any open window up to the largest event time of the commit.
+// been in any open window up to the largest event time of the commit. Otherwise they may have been late for any
+// final window, so a revision has to find the windows that need the warning.
 func (s *shard) stepOver(p *partition, bad *stream.BadRecord) {
 	isNew := p.noteSteppedOver(bad)
 	if isNew && bad.FirstOffset() < p.offsets.committed && !p.warnings.reevaluates {
-		s.warn(p, warned.Before(stream.WindowsPartial, warned.Later(p.progress.largestTime, 1)))
+		s.warn(p, warned.Before(stream.WindowsPartial|s.plan.SeriesWarning(), warned.Later(p.progress.largestTime, 1)))
+	}
+	revisableFrom := max(s.scratch.now-int64(s.plan.Spec.Updates.Revise), s.revisableAfter())
+	if bad.Offset >= p.offsets.committed && revisableFrom < s.committedThrough {
+		s.reviseRange(p, warned.Range{From: revisableFrom, To: s.committedThrough, Offset: bad.Offset}, s.scratch.now)
 	}
 }
 

@@ -71,15 +71,14 @@ func (size *Size) noteResults(s *shard, p *partition, b *stream.Batch) {
 		rewritten := input.Rewritten(b, run)
 		warn(rewritten)
 		if isFirstReading {
-			s.reviseRewritten(p, rewritten, size.now)
+			s.reviseRange(p, rewritten, size.now) // A revision run counts the new results in place of the old ones.
 			size.news.addIgnored(p.ID.Topic)
 		}
 	}
 }
 
-// reviseRewritten marks the final windows of a range for a revision, under updates.revise. A revision run counts the new
-// results in place of the old ones. now is the clock time.
-func (s *shard) reviseRewritten(p *partition, r warned.Range, now int64) {
+// reviseRange marks the final windows of a range for a revision, under updates.revise. now is the clock time.
+func (s *shard) reviseRange(p *partition, r warned.Range, now int64) {
 	if s.plan.Spec.Updates.Revise == 0 {
 		return
 	}

@@ -50,6 +50,15 @@ func (p Opened) WarnsOf(id stream.Partition, bad *stream.BadRecord) bool {
 	return bad.Kind == stream.BadBatch || !bad.LeftOut && !p.Dismisses(id, bad.Offset)
 }
 
+// SeriesWarning returns the warning that a dismissed Kafka batch needs beside its own, or 0. Like a bad record, it may have
+// had the last sample of any counter or gauge, which also affects later windows (windows/outdated.go).
+func (p Opened) SeriesWarning() stream.Warnings {
+	if p.FollowsAcross {
+		return stream.BadRecords
+	}
+	return 0
+}
+
 // CheckReadable returns a Stop if b has a Kafka batch that cannot be read, and that the spec does not dismiss.
 func (p Opened) CheckReadable(b *stream.Batch) error {
 	for i := range b.Bad {

@@ -109,6 +109,7 @@ type BadRecord struct {
 
 	// These say which windows lack the record, unless it is LeftOut.
 	Timestamp int64   // its Kafka timestamp in ns, or 0 if it has no usable one
+	Began     int64   // the same for the first record of a BadBatch; otherwise 0
 	Times     []int64 // the event times of its objects, if a field holds them and can be read; otherwise nil
 
 	unit string // for OtherUnit

@@ -105,12 +105,14 @@ type Rejection struct {
 	TimeLimit int64
 	// Arrival is its Kafka timestamp, or the clock time if that is unknown or earlier.
 	Arrival int64
+	// Began is the Kafka timestamp of the first record of an unreadable batch, or else 0.
+	Began int64
 }
 
 // RejectionOf describes a bad record. hasTimeField says that a field holds the event times of its source, and now is the
 // clock time.
 func RejectionOf(bad *stream.BadRecord, hasTimeField bool, timeLimit, now int64) Rejection {
-	r := Rejection{Offset: bad.Offset, Warning: stream.BadRecords, Times: bad.Times, TimeLimit: timeLimit, Arrival: now}
+	r := Rejection{Offset: bad.Offset, Warning: stream.BadRecords, Times: bad.Times, TimeLimit: timeLimit, Arrival: now, Began: bad.Began}
 	isBatch := bad.Kind == stream.BadBatch // Its timestamp is only that of its latest record.
 	if isBatch {
 		r.Warning = stream.WindowsPartial
@@ -126,7 +128,11 @@ func RejectionOf(bad *stream.BadRecord, hasTimeField bool, timeLimit, now int64)
 }
 
 // AddDated calls add with a range for each event time of the record that a window may get to in the foreseeable future.
+// For an unreadable batch, that is the range of its timestamps, which can lie far behind the records before it.
 func (r *Rejection) AddDated(add func(Range)) {
+	if r.Began != 0 {
+		add(Range{Warning: r.Warning, From: r.Began, To: r.Arrival + 1, Offset: r.Offset})
+	}
 	for _, t := range r.Times {
 		if t <= Later(r.TimeLimit, FutureHorizon) {
 			add(Range{Warning: r.Warning, From: t, To: t + 1, Offset: r.Offset})

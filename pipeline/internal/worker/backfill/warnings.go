@@ -79,7 +79,9 @@ func (s *scanner) warnOfRejections(p *scannedPartition, b *stream.Batch) {
 	rejections := futureRejections(source, b, timeLimit, s.task.startedAt)
 	for i := range b.Bad {
 		if bad := &b.Bad[i]; s.plan.WarnsOf(b.Partition, bad) {
-			rejections = append(rejections, warned.RejectionOf(bad, source.Spec.Time != nil, timeLimit, s.task.startedAt))
+			r := warned.RejectionOf(bad, source.Spec.Time != nil, timeLimit, s.task.startedAt)
+			r.Warning |= s.plan.SeriesWarning()
+			rejections = append(rejections, r)
 		}
 	}
 	slices.SortStableFunc(rejections, func(a, b warned.Rejection) int { return cmp.Compare(a.Offset, b.Offset) })
@@ -94,7 +96,7 @@ func (s *scanner) warnOfRejections(p *scannedPartition, b *stream.Batch) {
 			p.undated.Walk(b.Offsets[walked:before], b.Times[walked:before], timeLimit, rejections[i:i+1], place)
 			walked = before
 		}
-		if r.Warning != stream.WindowsPartial { // A dismissed batch marks its windows, but has been dealt with.
+		if !r.Warning.Has(stream.WindowsPartial) { // A dismissed batch marks its windows, but has been dealt with.
 			s.lister.listRejection(p, b, r)
 		}
 	}

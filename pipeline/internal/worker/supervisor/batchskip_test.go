@@ -50,8 +50,8 @@ func resultsByRow(t *testing.T, w *world.World) map[world.Row]*kgo.Record {
 }
 
 // compareAfterSkip checks that the results are those of the undisturbed run, and that only those near the time of the
-// batch have a warning.
-func compareAfterSkip(t *testing.T, w, undisturbed *world.World, batchTime time.Time) {
+// batch have gained these warnings.
+func compareAfterSkip(t *testing.T, w, undisturbed *world.World, batchTime time.Time, warnings stream.Warnings) {
 	t.Helper()
 	got := resultsByRow(t, w)
 	want := resultsByRow(t, undisturbed)
@@ -68,7 +68,7 @@ func compareAfterSkip(t *testing.T, w, undisturbed *world.World, batchTime time.
 			continue
 		}
 		warned++
-		if added != stream.WindowsPartial || row.Start.After(batchTime) {
+		if added != warnings || row.Start.After(batchTime) {
 			t.Errorf("the result %s has the warnings %v", r.Value, added)
 		}
 	}
@@ -127,7 +127,11 @@ func TestAdviceSkipsALargeBatch(t *testing.T) {
 			text = batchSpec("dismiss: a/0/130, "+c.source, c.settings)
 			program.MustRun(w, text, program.KeepOpen)
 			program.MustRun(w, text)
-			compareAfterSkip(t, w, undisturbed, first.Add(before*c.step))
+			warnings := stream.WindowsPartial
+			if name == "counter" {
+				warnings |= stream.BadRecords
+			}
+			compareAfterSkip(t, w, undisturbed, first.Add(before*c.step), warnings)
 		})
 	}
 }
