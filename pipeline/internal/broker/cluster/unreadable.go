@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/broker/retry"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -39,15 +40,17 @@ func (c *Consumer) StepOver() { c.stepsOver = true }
 
 // stepOver fetches the batch at an offset again, and replaces the error of p with the records that it gets. If the batch
 // cannot be read at this attempt either, p gets a stand-in.
-func (c *Consumer) stepOver(ctx context.Context, topic string, p *kgo.FetchPartition, offset int64) {
+func (c *Consumer) stepOver(ctx context.Context, id stream.Partition, p *kgo.FetchPartition, offset int64) {
 	// The end of ctx only cuts a poll short, and must not turn the batch back into an error.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), refetchLimit)
 	defer cancel()
-	id := stream.Partition{Topic: topic, ID: p.Partition}
 	fetched, err := refetch(ctx, &Client{client: c.Client}, id, offset)
-	epoch := int32(NoEpoch)
-	if n := len(fetched.Records); n > 0 && err == nil {
-		epoch = fetched.Records[n-1].LeaderEpoch
+	if errors.Is(err, retry.ErrCorrupt) && !canStepOver(err) {
+		cause := fmt.Errorf("topic %s, partition %d, offset %d: the header of a batch of records is damaged", id.Topic, id.ID, offset)
+		err = &records.UnreadableBatch{
+			Partition: id, First: offset, Last: max(p.HighWatermark-1, offset), EndUnknown: true,
+			Began: time.UnixMilli(-1), Timestamp: time.Now(), Cause: retry.Because(err, cause),
+		}
 	}
 	if batch, ok := errors.AsType[*records.UnreadableBatch](err); ok {
 		fetched = Fetched{Records: []*kgo.Record{batch.StandIn()}, Next: batch.Last + 1}
@@ -57,11 +60,11 @@ func (c *Consumer) stepOver(ctx context.Context, topic string, p *kgo.FetchParti
 	if fetched.Next > offset {
 		p.Records = fetched.Records
 		p.Err = nil
-		c.resumeAt(id, kgo.EpochOffset{Epoch: epoch, Offset: fetched.Next})
+		c.resumeAfter(id, fetched)
 	}
 }
 
-// canStepOver reports whether err is about a batch that cannot be read, but whose end is known.
+// canStepOver reports whether err is about a batch that cannot be read, and for which there is a stand-in.
 func canStepOver(err error) bool { return errors.As(err, new(*records.UnreadableBatch)) }
 
 // firstOffsetOf returns the offset of a record, or the first one of the batch for which it stands in.
@@ -113,10 +116,17 @@ func describeUnreadable(id stream.Partition, response *kmsg.FetchResponseTopicPa
 	if header.MaxTimestamp < header.FirstTimestamp {
 		header.MaxTimestamp = -1
 	}
+	const logAppendTime = 1 << 3 // All records of a batch with this attribute have its largest timestamp.
+	if header.MaxTimestamp < 0 || header.Attributes&logAppendTime != 0 {
+		header.FirstTimestamp = header.MaxTimestamp
+	}
 	if !IsStop(err) { // The error of a batch that is too large has its position already.
 		err = fmt.Errorf("topic %s, partition %d, offset %d: a batch of records is damaged (%w)", id.Topic, id.ID, header.FirstOffset, err)
 	}
-	return &records.UnreadableBatch{Partition: id, First: header.FirstOffset, Last: end - 1, Timestamp: time.UnixMilli(header.MaxTimestamp), Cause: err}
+	return &records.UnreadableBatch{
+		Partition: id, First: header.FirstOffset, Last: end - 1, Cause: err,
+		Began: time.UnixMilli(header.FirstTimestamp), Timestamp: time.UnixMilli(header.MaxTimestamp),
+	}
 }
 
 // nextBatchOffset returns the first offset of the batch after the first one, or None if its header is not there. length is
