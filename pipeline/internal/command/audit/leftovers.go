@@ -25,9 +25,6 @@ func (s *size) judgeLeftovers(ctx context.Context) error {
 	}
 	inOrder := func(a, b packedKey) int { return bytes.Compare(a[:], b[:]) }
 	for _, t := range s.tables.all {
-		if err := s.forgetMergedRows(t); err != nil {
-			return err
-		}
 		for _, key := range slices.SortedFunc(maps.Keys(t.rows), inOrder) {
 			found, err := s.tables.take(t, key.unpack())
 			if err != nil {
@@ -75,7 +72,7 @@ func (s *size) judgeLeftover(ctx context.Context, v published.Versions) (err err
 	case c.stored == nil && c.sink.table.isBehind(v):
 		return s.record(ctx, c, unchecked(reasonExportBehind))
 	case c.stored == nil:
-		return s.recordExtraRow(ctx, c)
+		return s.recordExtraRow(ctx, c, "")
 	}
 	if c.row != nil { // A withdrawal would delete the row, which may have been corrected by hand.
 		if err := s.compareWithRow(ctx, c, c.stored, s.ofStored); err != nil {
@@ -133,7 +130,7 @@ func (s *size) judgeLeftoverRow(ctx context.Context, found *row) error {
 	if mayBeLastCopy && !isPartial {
 		c.sink.table.deletesLastCopies = true
 	}
-	return s.recordExtraRow(ctx, c)
+	return s.recordExtraRow(ctx, c, "")
 }
 
 // rowAlone returns the comparison of a row that has no result, as one of a sink.
@@ -144,15 +141,12 @@ func (s *size) rowAlone(sink string, found *row) *comparison {
 	return c
 }
 
-func (s *size) recordExtraRow(ctx context.Context, c *comparison) error {
-	t := c.sink.table
-	t.wrongRows++
-	t.toDelete = append(t.toDelete, c.row.Key)
-	found := conclusion{verdict: auditapi.Extra}
-	if t.isFormerSink(c.row.Sink) {
-		found.reason = "The row is from the sink " + string(c.row.Sink) + ", which the pipeline no longer has, so nothing replaces it."
-	} else if c.row.hasStatus(stream.Partial) {
-		found.reason = reasonPartial
+// recordExtraRow reports a row that has to be deleted. reason may be "".
+func (s *size) recordExtraRow(ctx context.Context, c *comparison, reason string) error {
+	c.sink.table.wrongRows++
+	c.sink.table.toDelete = append(c.sink.table.toDelete, c.row.Key)
+	if c.row.hasStatus(stream.Partial) {
+		reason = cmp.Or(reason, reasonPartial)
 	}
-	return s.record(ctx, c, found)
+	return s.record(ctx, c, conclusion{verdict: auditapi.Extra, reason: reason})
 }

@@ -35,7 +35,7 @@ func (s *size) listStatements(ctx context.Context) error {
 		cautions := []string{effect}
 		if t.deletesLastCopies {
 			cautions = append(cautions, "The DELETE may remove the last copy of results that were right under an earlier version "+
-				"of the spec, its source topics or its lookup tables, so save these rows first.")
+				"of the spec or its lookup tables, so save these rows first.")
 		}
 		for keys := range slices.Chunk(t.toDelete, keysPerDelete) {
 			add(table.DeleteKeys(t.Table.Name, keys), cautions...)

@@ -39,8 +39,6 @@ type storedTable struct {
 	rows     map[packedKey]published.Place // those that no result has claimed yet
 	firstEnd int64                         // of the earliest row of Sinks, or None
 	columnOf map[string]int                // the results of column
-	// equalCounts has the counts of the rows that are equal to their computed results. It stays empty unless there are FormerSinks.
-	equalCounts map[groupInWindow]int64
 
 	wrongRows         int64 // those that SQL has to delete, replace or bring back
 	toDelete          []table.Key
@@ -124,7 +122,6 @@ func (s *size) selectTables(ctx context.Context) (err error) {
 				return err
 			}
 			t = &storedTable{rows: map[packedKey]published.Place{}, firstEnd: stream.None, columnOf: map[string]int{}}
-			t.equalCounts = map[groupInWindow]int64{}
 			t.Selection = postgres.Selection{Table: existing, Group: groupname.OfExport(s.source.Known.Group), From: period.From, To: period.To}
 			if err := s.findFormerSinks(ctx, t); err != nil {
 				return err
@@ -216,17 +213,11 @@ func (all *tables) read(ctx context.Context, t *storedTable) (err error) {
 
 // take returns the row with a key, or nil, and forgets it.
 func (all *tables) take(t *storedTable, key table.Key) (*row, error) {
-	found, err := all.get(t, key)
-	delete(t.rows, pack(key))
-	return found, err
-}
-
-// get returns the row with a key, or nil.
-func (all *tables) get(t *storedTable, key table.Key) (*row, error) {
 	place, exists := t.rows[pack(key)]
 	if !exists {
 		return nil, nil
 	}
+	delete(t.rows, pack(key))
 	stored, err := all.spool.Get(place)
 	if err != nil {
 		return nil, err

@@ -220,36 +220,41 @@ func TestAuditOfRowsFromAFormerSink(t *testing.T) {
 		}),
 		"a backfill has filled the new sink": onTable(func(s *auditStage, db *database) {
 			insertOld(db, 2, "z", "final") // The new sink has no row in its place.
-			twin := insertOld(db, 2, "a", "final")
-			report := s.wantSQL(s.finds(fails, "", 8, "1d 2 a extra -/-"), deletionOf(twin))
-			s.wantPhrases(report, "last copy")
+			insertOld(db, 2, "a", "final")
+			report := s.wantSQL(s.finds(fails, "", 8, "1d 2 a unchecked -/-", "1d 2 z unchecked -/-"))
+			s.wantPhrases(report, "from the sink MY-old", "count twice")
+			s.finds(passes, "--from 2025-12-03", 4)
 		}),
 		"the old row has more records": onTable(func(s *auditStage, db *database) {
 			insertOld(db, 2, "a", "final").values["count"] = "1000"
-			s.finds(passes, "", 8)
+			s.wantSQL(s.finds(fails, "", 8, "1d 2 a unchecked -/-"))
 		}),
 		"the new row is wrong": onTable(func(s *auditStage, db *database) {
 			db.row(2, "a").values["total"] = "-1"
 			insertOld(db, 2, "a", "final")
 			s.wantNoPhrase(s.ask(fails, ""), "DELETE")
 		}),
-		"each source topic had its own sink": onTable(func(s *auditStage, db *database) {
+		"the sink was renamed twice": onTable(func(s *auditStage, db *database) {
 			insertOld(db, 2, "a", "final")
 			other := insertOld(db, 2, "a", "final")
 			other.ID[1] = 1
 			other.sink += "er"
 			db.sinks = append(db.sinks, other.sink)
-			s.finds(passes, "", 8)
+			s.wantSQL(s.finds(fails, "", 8, "1d 2 a unchecked -/-", "1d 2 a unchecked -/-"))
 		}),
-		"the name of the only sink has its topic": func(s *auditStage) {
+		"a source topic was dropped together with the rename": func(s *auditStage) {
 			s.deploy("sink: {topic: 'MY-of-{topic}', partitions: 1, config: {retention.ms: -1}}")
 			db := s.exported("of-" + s.Prefix + "in")
 			ofDroppedTopic := insertOld(db, 2, "b", "final")
-			ofDroppedTopic.sink = s.Prefix + "of-dropped"
+			ofDroppedTopic.sink = s.Prefix + "from-dropped"
 			db.sinks = append(db.sinks, ofDroppedTopic.sink)
-			twin := insertOld(db, 2, "a", "final")
-			s.wantSQL(s.ask(fails, ""), deletionOf(twin))
+			s.wantSQL(s.says(fails, "", "2 b unchecked"))
 		},
+		"no script backfills a window that has such a row": onTable(func(s *auditStage, db *database) {
+			insertOld(db, 2, "a", "final")
+			s.add(2, "c")
+			s.advises("", "2-3 review")
+		}),
 		"the new sink begins later": onTable(func(s *auditStage, db *database) {
 			insertOld(db, 2, "a", "final")
 			s.finds(passes, "", 4)
@@ -260,7 +265,9 @@ func TestAuditOfRowsFromAFormerSink(t *testing.T) {
 			ofDay := insertOld(db, 3, "a", "partial")
 			ofRollup := insertOld(db, 3, "b", "partial")
 			ofRollup.start = december(2, 0)
-			s.wantSQL(s.finds(fails, "", 12, "1d 3 a extra -/-", "2d 2 b extra -/-"), deletionOf(ofDay), deletionOf(ofRollup))
+			insertOld(db, 1, "a", "final")
+			report := s.finds(fails, "", 12, "1d 1 a unchecked -/-", "1d 3 a extra -/-", "2d 2 b extra -/-")
+			s.wantSQL(report, deletionOf(ofDay), deletionOf(ofRollup))
 		},
 	})
 }

@@ -111,7 +111,6 @@ func (s *size) judge(ctx context.Context, c *comparison) error {
 		for _, name := range c.gained {
 			s.gained[name] = true
 		}
-		c.noteEqualRow()
 	}
 	return s.record(ctx, c, found)
 }
