@@ -10,9 +10,6 @@ import (
 // window again under it can only add the records that were missing, even if more late records arrive, or a lookup table is
 // edited, between the audit and the backfill. A row that has no decision is not safe, so a new feature cannot do harm because
 // somebody forgot the audit.
-//
-// unique counts as safe, so that a month of metering can close without a review, but that has a limit. A retry that lands in
-// another partition or after within, between the audit and the backfill, is counted twice and turns a right 40 into 50.
 
 // safe says that every value of a row is safe.
 func (r row[T]) safe() row[T] { return r.safeIf(func(T) bool { return true }) }

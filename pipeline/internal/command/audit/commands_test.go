@@ -117,6 +117,12 @@ func (s *auditStage) work(flags string) {
 // backfill overwrites results, from earliest to latest unless the flags have other bounds.
 func (s *auditStage) backfill(flags string) {
 	s.T.Helper()
+	s.Must(s.tryBackfill(flags))
+}
+
+// tryBackfill is like backfill, but returns the error.
+func (s *auditStage) tryBackfill(flags string) error {
+	s.T.Helper()
 	c := s.command(flags)
 	if !c.has("overwrite") {
 		s.T.Fatalf("the backfill lacks --overwrite: %s", flags)
@@ -128,7 +134,7 @@ func (s *auditStage) backfill(flags string) {
 		Withdraw: c.has("withdraw"),
 		Topics:   c.list("topic"),
 	})
-	s.Must(err)
+	return err
 }
 
 // runRepair runs a backfill that an audit has suggested.

@@ -2,10 +2,14 @@ package audit_test
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file tests the repairs that are right when the audit prints them, and can do harm later. Their sink is compacted, or
@@ -102,6 +106,103 @@ func TestChangesBetweenAnAuditAndItsRepair(t *testing.T) {
 			s.runUnmarkedOf(report)
 			s.wantSum(4*(24+240)+100, "1d")
 			s.repair(s.advises("", "2-3", "--withdraw"), 7)
+		},
+	})
+}
+
+func TestRetriesBetweenAnAuditAndItsRepair(t *testing.T) {
+	const ofAllDays = 4 * 1152
+	// Each day has 1,152 orders of 1, in the partition 0. Deduplication forgets ids only after some blocks of records.
+	deployOrders := func(s *auditStage, partitions int32, within string, lines ...string) {
+		s.CreateTopic(s.T, "orders", partitions)
+		s.set("source: {topics: MY-orders, format: json, time: {field: t, unit: s}, unique: {by: id, within: " + within + "}}")
+		var all []*kgo.Record
+		for i := range 5000 {
+			at := december(1, 0).Add(time.Duration(i) * 75 * time.Second)
+			all = append(all, &kgo.Record{Topic: s.Prefix + "orders", Timestamp: at, Value: fmt.Appendf(nil, `{"t":%d,"g":"a","x":1,"id":%d}`, at.Unix(), i)})
+		}
+		s.Produce(all...)
+		for partition := range partitions {
+			s.put("orders", partition, december(5, 12), fmt.Sprintf(`"x":1,"id":"last%d"`, partition))
+		}
+		s.deploy(lines...)
+	}
+	addLate := func(s *auditStage, day int) {
+		s.put("orders", 0, december(day, 23), fmt.Sprintf(`"x":7,"id":"late%d"`, day))
+	}
+	retryFirstOf := func(s *auditStage, day int, partition int32) {
+		s.put("orders", partition, december(day, 0), fmt.Sprint(`"x":1,"id":`, (day-1)*1152))
+	}
+	wantRefusal := func(s *auditStage, report auditReport) {
+		s.T.Helper()
+		err := s.tryBackfill(strings.TrimPrefix(report.Summary.Repairs[0].Command, "aggrun backfill "))
+		if err == nil || !strings.Contains(err.Error(), "would count twice") || !strings.Contains(err.Error(), s.Prefix+"orders/") {
+			s.T.Errorf("the repair ends with %v, want a refusal that names the record", err)
+		}
+	}
+	playAudits(t, map[string]func(*auditStage){
+		"in another partition": func(s *auditStage) {
+			deployOrders(s, 2, "9d")
+			addLate(s, 2)
+			report := s.advises("", "2-3")
+			retryFirstOf(s, 2, 1)
+			wantRefusal(s, report)
+			s.wantSum(ofAllDays, "1d")
+			s.advises("", "", noRepair, "--allow repeats-missed")
+		},
+		"in another shard": func(s *auditStage) {
+			deployOrders(s, 2, "9d", "shard: partition", "group_by: [g, $partition]")
+			addLate(s, 2)
+			report := s.advises("", "2-3")
+			retryFirstOf(s, 2, 1)
+			wantRefusal(s, report)
+			s.wantSum(ofAllDays, "1d")
+		},
+		"after within": func(s *auditStage) {
+			deployOrders(s, 1, "20h")
+			addLate(s, 4)
+			report := s.advises("", "4-5")
+			retryFirstOf(s, 4, 0)
+			wantRefusal(s, report)
+			s.wantSum(ofAllDays, "1d")
+			s.set("source: {topics: MY-orders, format: json, time: {field: t, unit: s}, unique: {by: id, within: 9d}}")
+			s.backfill("--overwrite")
+			s.wantSum(ofAllDays+7, "1d")
+		},
+		"that would make having leave out a right result": func(s *auditStage) {
+			deployOrders(s, 2, "9d", "having: count <= 1152")
+			addLate(s, 2)
+			addLate(s, 4)
+			report := s.advises("", "2-5", "--withdraw")
+			retryFirstOf(s, 3, 1)
+			wantRefusal(s, report)
+			s.wantSum(ofAllDays, "1d")
+		},
+		"that unique removes": func(s *auditStage) {
+			deployOrders(s, 2, "9d")
+			addLate(s, 2)
+			report := s.advises("", "2-3")
+			retryFirstOf(s, 2, 0)
+			s.runUnmarkedOf(report)
+			s.wantSum(ofAllDays+7, "1d")
+		},
+		"in another window": func(s *auditStage) {
+			deployOrders(s, 2, "9d")
+			addLate(s, 2)
+			report := s.advises("", "2-3")
+			retryFirstOf(s, 1, 1)
+			s.runUnmarkedOf(report)
+			s.wantSum(ofAllDays+7, "1d")
+		},
+		"a formula can be corrected where the workers have counted a retry": func(s *auditStage) {
+			deployOrders(s, 2, "9d")
+			s.put("orders", 1, december(5, 12), `"x":1,"id":"last0"`)
+			s.put("orders", 0, december(6, 1), `"x":1,"id":"next0"`)
+			s.put("orders", 1, december(6, 1), `"x":1,"id":"next1"`)
+			s.deploy()
+			s.set("aggregates: {total: sum(2 * x)}")
+			s.backfill("--overwrite")
+			s.wantSum(2*(5000+3), "1d")
 		},
 	})
 }

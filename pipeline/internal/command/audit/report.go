@@ -267,8 +267,8 @@ func (s *size) describeUnseenWarnings(ctx context.Context) error {
 func (s *size) describeDoubts() {
 	doubts := s.dry.Doubts()
 	if copies := doubts.StrayCopies; copies.Records > 0 {
-		s.require(finding.RepeatsMissed, "Some records, such as "+copies.Example+", have the same id as one in another partition. "+
-			"Deduplication works only within a partition, so both count.")
+		s.require(finding.RepeatsMissed, "Some records, such as "+copies.Example+", repeat one that is in another partition "+
+			"or that unique has forgotten, so both count.")
 	}
 	if dismissed := doubts.Dismissed; dismissed.Records > 0 {
 		s.require(finding.DismissedReadable, "The range has dismissed records that can be read, such as "+dismissed.Example+".")
@@ -280,7 +280,7 @@ func (s *size) describeDoubts() {
 			"results are too low. [" + string(finding.IDReused) + "]")
 	}
 	if doubts.HasUncomparedIDs {
-		s.note("Only some of the ids were compared across partitions, because all would take more than max_samples.")
+		s.note("Only some of the ids were compared with each other, because all would take more than max_samples.")
 	}
 }
 

@@ -74,8 +74,8 @@ var risks = [riskCount]struct {
 	lacksTopic: {text: "The count would fall, because " + topicIsDeleted + "."},
 	lacksSamples: {text: "A counter or a gauge may continue from a sample within max_gap that the source has lost, whatever " +
 		"--complete-from says."},
-	countsStrayCopy: {code: finding.RepeatsMissed, text: "A record has the same id as one in another partition, so a retry " +
-		"would count twice. Leave one of the two out with where."},
+	countsStrayCopy: {code: finding.RepeatsMissed, text: "A retry is in another partition or has come after unique.within, " +
+		"so it would count twice, and a backfill refuses to add records to its windows. Leave one of the two out with where."},
 	countsDismissed: {code: finding.DismissedReadable, text: "A dismissed record can now be read, so it would count beside " +
 		"its corrected copy. Leave one of the two out with where, and remove the entry from source.dismiss."},
 	countsUnchecked: {code: finding.DuplicatesUnchecked, text: "A late record may be a retry that unique has forgotten, so all " +
@@ -95,7 +95,7 @@ var risks = [riskCount]struct {
 	hadRowsAhead: {text: "max_future has rejected records that may have these dates. They would count now, perhaps beside " +
 		"their corrected copies."},
 	reusesID:           {text: "Many events have the same id, so unique may drop other ones than it did before."},
-	hasUncomparedIDs:   {text: "There are more ids than max_samples allows to compare across partitions. Audit a shorter range."},
+	hasUncomparedIDs:   {text: "There are more ids than max_samples allows to compare. Audit a shorter range."},
 	hasExpiredResult:   {text: "Kafka may have deleted the latest version of some results, so the table may have their last copy."},
 	isUnaudited:        {text: "The command also writes window sizes, topics or times that were not audited."},
 	hasOtherRow:        {text: "Some rows of the table {} differ from Kafka's results. If they were corrected by hand, the export would undo that."},

@@ -123,6 +123,9 @@ func (c *Client) chooseResults(commit *engine.Commit) (err error) {
 	for i := range commit.Results {
 		if c.decisions[i].Sink.Action == decision.Write {
 			labelled := commit.Results[i]
+			if c.judge.mayAddStrayCopy(&labelled, c.job.strayCopies) {
+				return c.job.refuseStrayCopies()
+			}
 			labelled.Rewrite = c.judge.sink.history.labelFor(&labelled, c.decisions[i], c.job.task.traits.replaces)
 			c.forSinks = append(c.forSinks, labelled)
 		}

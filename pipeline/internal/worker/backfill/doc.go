@@ -124,6 +124,6 @@
 //	revise.go       a revision run; standalone.go is its replacement for a consumer group
 //
 // Some features of a spec need more than the records of the windows: counters and held values (carry.go, lookback.go,
-// firstsample.go), session windows (sessions.go), deduplication (unique.go), and sources that are the sinks of another
-// pipeline (stages.go), which may have leftovers (stageleftovers.go), warnings (stagewarnings.go) or a new id (renames.go).
+// firstsample.go), session windows (sessions.go), deduplication (unique.go, straycopies.go), and sources that are the sinks of
+// another pipeline (stages.go), which may have leftovers (stageleftovers.go), warnings (stagewarnings.go) or a new id (renames.go).
 package backfill

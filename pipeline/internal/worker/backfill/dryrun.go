@@ -168,13 +168,13 @@ func (d *DryRun) Compute(ctx context.Context, hooks DryHooks) error {
 		use:      hooks.Results,
 		judge:    judge,
 		outcomes: newOutcomes(&t),
-		ids:      newSeenIDs(scanned.layout),
+		feed:     dryFeed{ids: newSeenIDs(scanned.layout)},
 		refusals: refusals{undecodable: map[recordPlace]bool{}},
 	}
 	const closeOpenWindows = false // The client's watermarks close exactly the windows that are wanted.
 	worker := NewWorker(t.Plan, client, closeOpenWindows)
 	if hooks.ComparesIDs {
-		engine.ObserveIDs(worker, client.ids.observe)
+		engine.ObserveIDs(worker, client.feed.ids.observe)
 	}
 	d.watchWarnings(worker)
 	if hooks.Begin != nil {
@@ -184,7 +184,7 @@ func (d *DryRun) Compute(ctx context.Context, hooks DryHooks) error {
 		return err
 	}
 
-	d.doubts = collectDoubts(&scanned.found.listed, client.ids, worker)
+	d.doubts = collectDoubts(&scanned.found.listed, client.feed.ids, worker)
 	if d.absences, err = findAbsences(ctx, judge, client.outcomes, scanned.layout.carryReach, worker); err != nil {
 		return err
 	}
@@ -238,13 +238,17 @@ func (d *DryRun) readSpans(ctx context.Context, reader *standaloneClient) (*span
 // resultsAtOnce is the most results that are encoded together.
 const resultsAtOnce = 4096
 
-// dryFeed reads the source for a dry run, as a backfill does. Its fields are set by drive.
+// dryFeed reads the source for a dry run, as a backfill does. drive sets its feeder and its ledger.
 type dryFeed struct {
 	feeder *feeder
 	ledger *spans.Ledger // the windows that window.from declares; it is nil once the worker has it
+	ids    *seenIDs      // It is nil if the run compares no ids.
 }
 
 func (f *dryFeed) poll(request engine.Request) (engine.Fetch, error) {
+	if f.ids != nil {
+		f.ids.forgetOld(f.feeder.earliestUnread)
+	}
 	fetch, err := f.feeder.poll(request)
 	fetch.Spans.Ledger = f.ledger
 	f.ledger = nil
@@ -260,7 +264,6 @@ type dryClient struct {
 	feed     dryFeed
 	judge    *judge
 	outcomes *outcomes
-	ids      *seenIDs
 	refusals refusals
 
 	// These hold the results for the next call of use.
@@ -271,7 +274,6 @@ type dryClient struct {
 
 // Poll implements engine.Client.
 func (c *dryClient) Poll(request engine.Request) (engine.Fetch, error) {
-	c.ids.forgetOld(c.feed.feeder.earliestUnread)
 	fetch, err := c.feed.poll(request)
 	c.refusals.noteUndecodable(fetch.Batches)
 	return fetch, err

@@ -14,10 +14,11 @@ import (
 
 // This file collects the records that make the results of a dry run doubtful, although they give no window a warning.
 //
-// One such record is a retry that has reached another partition than its original. A worker looks a sample of its ids up
-// in the other partitions' deduplicators (engine/faultyids.go). That would not do here: a dry run can read one partition
-// to its end before it begins the next, and the first has then forgotten its ids. So the run keeps them itself, until no
-// unread record of its windows can repeat them. Times are event times, in nanoseconds since the epoch.
+// One such record is a retry that has reached another partition than its original, or has come after unique.within. A
+// worker looks a sample of its ids up in the other partitions' deduplicators (engine/faultyids.go). That would not do here:
+// a dry run can read one partition to its end before it begins the next, and the first has then forgotten its ids. So the
+// run keeps them itself, until no unread record of its windows can repeat them. Times are event times, in nanoseconds since
+// the epoch.
 
 // Suspects describes some records of the requested windows. The zero value has none.
 type Suspects struct {
@@ -28,7 +29,7 @@ type Suspects struct {
 
 // Doubts has what a dry run has found out about the records of its windows.
 type Doubts struct {
-	// StrayCopies have the same id as a record in another partition, so both count.
+	// StrayCopies repeat a record that is in another partition, or that deduplication has forgotten, so both count.
 	StrayCopies Suspects
 	// Dismissed count although source.dismiss lists them.
 	Dismissed Suspects
@@ -91,19 +92,22 @@ func newSeenIDs(scanned *layout) *seenIDs {
 type seenID struct {
 	eventTime int64
 	partition int32
+	offset    uint32 // Its low bits are enough to recognise the further rows of a record, which may share its id.
 }
 
 // observe is the observer of engine.ObserveIDs.
 func (s *seenIDs) observe(from stream.Partition, offset int64, idHash uint64, eventTime int64) {
-	if s.layout.partitionCounts[from.Topic] < 2 {
+	windows := s.layout.windows
+	shard := s.layout.partitions[from].windows
+	if s.layout.partitionCounts[from.Topic] < 2 && !shard.holdsTime(eventTime) {
 		return
 	}
-	windows := s.layout.windows
 	idHash ^= maphash.String(idSeed, from.Topic)
 	other, isKnown := s.byHash[idHash]
 	distance := max(eventTime-other.eventTime, other.eventTime-eventTime)
-	if isKnown && other.partition != from.ID && distance <= windows.plan.UniqueOf(from.Topic).Within {
-		shard := s.layout.partitions[from].windows
+	isInOtherPartition := other.partition != from.ID && distance <= windows.plan.UniqueOf(from.Topic).Within
+	wasForgotten := distance == 0 && other.offset != uint32(offset)
+	if isKnown && (isInOtherPartition || wasForgotten) {
 		s.strayCopies.add(windows, shard, recordPlace{from, offset}, eventTime)
 		if other.eventTime != eventTime { // Either may be the copy.
 			s.strayCopies.add(windows, shard, recordPlace{from, offset}, other.eventTime)
@@ -113,7 +117,7 @@ func (s *seenIDs) observe(from stream.Partition, offset int64, idHash uint64, ev
 		s.isFull = true
 		return
 	}
-	s.byHash[idHash] = seenID{eventTime: eventTime, partition: from.ID}
+	s.byHash[idHash] = seenID{eventTime: eventTime, partition: from.ID, offset: uint32(offset)}
 }
 
 // forgetOld drops the ids that no unread record of the windows can repeat. It is called between two batches.

@@ -33,6 +33,7 @@ func TestDryRunFindsStrayCopies(t *testing.T) {
 		{"exactly within apart", 1, "a", 1.5, `^2 t1/[01]/0 \[0-2\]$`},
 		{"further apart", 1, "a", 1.51, `^0  \[\]$`},
 		{"in the same partition", 0, "a", 0.6, `^0  \[\]$`},
+		{"at the same time in the same partition", 0, "a", 0.5, `^0  \[\]$`},
 		{"with another id", 1, "b", 0.5, `^0  \[\]$`},
 	} {
 		dryCase(t, c.name, 2, func(w dryWorld) {
@@ -49,6 +50,13 @@ func TestDryRunFindsStrayCopies(t *testing.T) {
 			w.want("UncheckedAdvice", doubts.UncheckedAdvice, "")
 		})
 	}
+	dryCase(t, "the rows of a record share its id", 1, func(w dryWorld) {
+		text := hourlySums(sourceWith("unique: $timestamp"))
+		w.putText(0, 0.5, `{"id":"a","x":1}`+"\n"+`{"id":"b","x":1}`)
+		w.put(0, "y", 5.5)
+		w.runLive(text)
+		w.want("stray copies", w.dry(text, 0, 5).Doubts().StrayCopies.Records, 0)
+	})
 	dryCase(t, "too many ids", 2, func(w dryWorld) {
 		text := hourlySums(byID, fmt.Sprint("max_samples: ", 4*unique.Values))
 		w.put(0, "a", 0.5)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
 )
 
@@ -26,6 +27,8 @@ type Job struct {
 	task   *task
 	layout *layout  // the windows, and where their records are (locate.go)
 	found  findings // what else the scan has found (scan.go)
+
+	strayCopies Suspects // They are looked for only in the mode Overwrite (straycopies.go).
 }
 
 // Scan finds the windows to be computed, and the offsets of their records. The error is a NoWindow if the request has
@@ -40,7 +43,12 @@ func Scan(ctx context.Context, src Source, request Request) (*Job, error) {
 			return nil, err
 		}
 	}
-	return scan(ctx, t)
+	j, err := scan(ctx, t)
+	hasDedup := planner.Open(t.Plan).LongestWithin() != 0
+	if err == nil && t.traits.replaces && hasDedup {
+		err = j.findStrayCopies(ctx)
+	}
+	return j, err
 }
 
 // scan scans the source for a task. It repeats the scan with a longer lead-in for as long as that may find samples on

@@ -124,20 +124,24 @@ const RecordsPerBatch = 1024
 // bytesPerBatch ends a batch of large records early, because it would keep many fetches in memory.
 const bytesPerBatch = 2 << 20
 
-// scanSource scans the offsets in toScan, which it empties, and completes the partitions of a layout and their windows.
-func scanSource(ctx context.Context, t *task, located *layout, toScan cluster.Ranges) (findings, error) {
-	// The scan has a decoder of its own, because records outside the windows must add no field to the sink's schema.
-	// It logs nothing, and the records of the windows are decoded again when these are computed.
+// silentSerde returns a serde for a reading before the one that computes the windows. It is not that of the membership, because
+// records outside the windows must add no field to the sink's schema, and problems must be logged only once.
+func (t *task) silentSerde() *records.Serde {
 	serde := t.Schemas.Trial(slog.New(slog.DiscardHandler))
 	// If a key is not in the partition that the spec's partitioner expects, the decoder asks whether the topic has
 	// grown.
 	serde.Count = t.Cluster.CountPartitions
+	return serde
+}
+
+// scanSource scans the offsets in toScan, which it empties, and completes the partitions of a layout and their windows.
+func scanSource(ctx context.Context, t *task, located *layout, toScan cluster.Ranges) (findings, error) {
 	plan := planner.Open(t.Plan)
 	s := &scanner{
 		task:    t,
 		plan:    plan,
 		layout:  located,
-		decoder: serde.NewDecoder(),
+		decoder: t.silentSerde().NewDecoder(),
 		inputs:  newInputReader(t.Source, located.partitionCounts),
 		series:  seriesWatch{plan: plan, lookBacks: located.lookBacks, beginnings: windows.NewBeginnings(plan)},
 		lister:  recordLister{isOn: t.traits.inspects, windows: located.windows},
