@@ -27,25 +27,24 @@ func allowsAll(r row[spec.Source], p spec.Pipeline) bool {
 	return !slices.ContainsFunc(p.Sources, func(s spec.Source) bool { return !r.allows(s) })
 }
 
-// hasOnlyDatedLookups reports whether each lookup of a source says from when its rows apply.
-func hasOnlyDatedLookups(s spec.Source) bool {
-	return !slices.ContainsFunc(s.Lookups, func(l spec.Lookup) bool { return l.Since == "" })
-}
-
-// isDatedLookup reports whether a value of a pipeline is a lookup that has since.
-func (v Value) isDatedLookup(p spec.Pipeline) bool {
-	isIt := func(l spec.Lookup) bool { return l.Name == v.name && l.Since != "" }
-	return v.name != "" && slices.ContainsFunc(p.Sources[v.source].Lookups, isIt)
+// withoutDatedLookups leaves out the lookups that have since. They are safe, because a new row applies only from its date.
+func withoutDatedLookups(p spec.Pipeline) spec.Pipeline {
+	p.Sources = slices.Clone(p.Sources)
+	for i, s := range p.Sources {
+		p.Sources[i].Lookups = slices.DeleteFunc(slices.Clone(s.Lookups), func(l spec.Lookup) bool { return l.Since != "" })
+	}
+	return p
 }
 
 // UnsafeToRepair returns the settings that a pipeline has, and that are not known to be safe, as in "window.empty: true".
 func UnsafeToRepair(p spec.Pipeline) (settings []string) {
+	p = withoutDatedLookups(p)
 	for _, r := range table {
 		if r.allows(p) {
 			continue
 		}
 		for _, v := range r.values(p) {
-			if v.Text != "" && !r.isUnset(v) && !v.isDatedLookup(p) {
+			if v.Text != "" && !r.isUnset(v) {
 				settings = append(settings, v.Path+": "+v.Text)
 			}
 		}

@@ -74,8 +74,8 @@ var missingRows = []row[spec.Source]{
 
 // lookupRows say what tables add to the rows of a source.
 var lookupRows = []row[spec.Source]{
-	ofLookups("", "Lookups.Name Lookups.Key.Column Lookups.Key.Field Lookups.Since", Records, HashDerive, LookupText).
-		safeIf(hasOnlyDatedLookups), // An edit after the audit would give past windows today's rows.
+	// A lookup is safe only with since (repairs.go). Otherwise an edit after the audit would give past windows today's rows.
+	ofLookups("", "Lookups.Name Lookups.Key.Column Lookups.Key.Field Lookups.Since", Records, HashDerive, LookupText),
 	ofLookups(".file", "Lookups.File", Restart, "", func(l spec.Lookup) string { return l.File }).safe(),
 	ofLookups(".encoding", "Lookups.Encoding", Restart, "", func(l spec.Lookup) string { return l.Encoding }).safe(), // other cells show in the rows
 	ofLookups(" rows", "Lookups.Table", Records, HashTables, rowsText).safe(),
