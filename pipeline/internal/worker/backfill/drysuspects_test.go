@@ -51,7 +51,7 @@ func TestDryRunFindsStrayCopies(t *testing.T) {
 		})
 	}
 	dryCase(t, "the rows of a record share its id", 1, func(w dryWorld) {
-		text := hourlySums(sourceWith("unique: $timestamp"))
+		text := hourlySums(sourceWith("unique: $partition"))
 		w.putText(0, 0.5, `{"id":"a","x":1}`+"\n"+`{"id":"b","x":1}`)
 		w.put(0, "y", 5.5)
 		w.runLive(text)

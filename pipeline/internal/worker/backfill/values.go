@@ -51,7 +51,8 @@ func (j *judge) decideByValues(ctx context.Context, commit *engine.Commit) ([]de
 		if d.Updates.Reason == decision.SeemsCurrent { // The commit then has a copy of each result in Updates.
 			forUpdates = append(forUpdates, commit.Updates[i])
 		}
-		if d.Sink.Action == decision.Write && d.WritesOnlyChanges && j.sink.inSink.of(j.ids.sinkID(&commit.Results[i])).recordHash != 0 {
+		staysIfIdentical := d.Sink.Action == decision.Write && d.WritesOnlyChanges
+		if staysIfIdentical && j.sink.inSink.of(j.ids.sinkID(&commit.Results[i])).recordHash != 0 {
 			replacing = append(replacing, commit.Results[i])
 		}
 	}
