@@ -10,11 +10,12 @@ pause. The worker then runs, except in the last step, so the event of that step 
 
 import random
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 
 import generator
+import oracle
 from generator import BEGIN, CLOSING, CUSTOMERS, END, HOUR, MINUTE, Case, Plan, Record
 from harness import Object
 
@@ -319,6 +320,17 @@ def draw_sequel(rng: random.Random, history: History) -> History:
     return sequel
 
 
+def draw_retry(rng: random.Random, history: History, aims: Sequence[tuple[int, int]]) -> History:
+    """Returns a history in which a record is sent again to another partition, if it can be. It prefers those of some periods."""
+    counts = history.partitions[-1]
+    originals = [sent for sent in history.sent if sent.topic in history.live_topics() and counts[sent.topic] > 1 and sent.schema not in history.deleted_schemas]
+    if not history.case.has("unique") or not originals:
+        return history
+    original = rng.choice([sent for sent in originals if any(start <= sent.record.at < end for start, end in aims)] or originals)
+    retry = replace(original.record, arrival=history.now, partition=(original.record.partition + 1) % counts[original.topic], late=True)
+    return replace(history, sent=[*history.sent, replace(original, record=retry, step=history.step)], retries=[*history.retries, retry])
+
+
 def draw_price_edit(rng: random.Random, history: History) -> Case:
     """Gives each customer a new factor. In a dated table, it begins after all records, so no window of the day may get it."""
     case = history.version.case
@@ -389,3 +401,18 @@ def draw_history(rng: random.Random, name: str, theme: str) -> History | None:
         send_ordinary_records(rng, history)
     history.case.features.update(happened)  # The cases of all versions share this set.
     return history
+
+
+def limit_count(rng: random.Random, history: History) -> None:
+    """May give having an upper bound, which a spec with updates cannot have. Late records then push some results past it."""
+    case = history.case
+    if not case.has("having") or case.has("partials") or rng.random() < 0.2:
+        return
+    results = oracle.rows_by_result(case, case.size, oracle.counted_rows(case, with_late=True))
+    counts = sorted(map(len, results.values()))
+    most_count = max(counts[len(counts) * 9 // 10], 3)  # An edit may raise the lower bound to 3.
+    for bounded in [case, *(version.case for version in history.versions)]:
+        bounded.most_count = most_count
+    at_bound = [results[key][0] for key in sorted(results, key=lambda key: key.end) if len(results[key]) == most_count]
+    for row in at_bound[-2:]:
+        send_late_record(rng, history, row["customer"], row["at"])

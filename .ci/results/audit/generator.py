@@ -115,6 +115,7 @@ class Case:
     restart: int  # All counters start again from zero at this time.
     cut: int
     tiers: dict[str, str]  # The lookup table gives each customer a tier.
+    most_count: int = 0  # This is an upper bound in having, unless it is 0.
     edited_plans: list[Plan] = field(default_factory=list)
     group_by: list[str] = field(default_factory=list)
     aggregates: list[str] = field(default_factory=list)
@@ -323,7 +324,7 @@ def pipelines_spec(case: Case) -> Object:
         "updates": only_with("partials", every="1s") | only_with("revisions", revise="9000d"),
         "sink": sink | {"topic": case.name + "-{size}" if case.rollups else case.sink(case.size)},
         **only_with("shard: partition", shard="partition"),
-        **only_with("having", having=f"count >= {case.least_count}"),
+        **only_with("having", having=f"count >= {case.least_count}" + (f" and count <= {case.most_count}" if case.most_count else "")),
         **only_with("top", top={"n": case.winners, "by": "total", "rank": "place"}),
         **only_with("export", export=case.table(case.name) + ("_{size}" if case.has("table for each size") else "")),
     }

@@ -5,7 +5,8 @@ and each result that they change, add or withdraw then has to equal the truth. T
 time yields from all its records. The same repairs have to correct the late records that are well after the last change.
 
 Some histories have a compacted sink. In some, another late record arrives, or the prices are edited, between the audit and
-its repairs. A repair may count that record, but need not.
+its repairs. A repair may count that record, but need not. A retry may reach another partition at that time too, and
+a repair that would count it has to refuse. The script then stops, as `sh -e` does.
 """
 
 import json
@@ -42,6 +43,7 @@ OWED, OWED_AFTER_CHANGE = "late neighbourhoods that had to be repaired", "late n
 VOUCHED = "audited again with --complete-from, because a topic looked recreated"
 WORSE = "recomputed results that are visibly worse"
 COMPACTED, LATE_MEANWHILE, EDITED_MEANWHILE = "compacted sink", "late record after the audit", "prices edited after the audit"
+RETRIED_MEANWHILE, REFUSED = "retry in another partition after the audit", "repairs that have refused to count such a retry"
 COUNTED_MEANWHILE = "results in which a repair has counted a record from after its audit"
 # The lag keeps the broker from removing anything, so that the judge can read all results and work out what would remain.
 COMPACTION = {"cleanup.policy": "compact", "min.compaction.lag.ms": str(50 * 365 * 24 * HOUR)}
@@ -55,6 +57,7 @@ class Trial:
         history = None
         while not history:
             history = events.draw_history(rng, f"{batch.name}-{seed}", THEMES[seed % len(THEMES)])
+        events.limit_count(random.Random(f"bounds {seed}"), history)
         self.batch = batch
         self.history = history
         self.case = case = history.case
@@ -81,9 +84,15 @@ class Trial:
             self.may_lack_records = case.has("unique")  # Deduplication looks back to before the deletion.
 
         self.compacted = rng.choice(sorted(case.sizes())) if rng.random() < 0.2 else ""
-        self.sequel = events.draw_sequel(rng, history) if rng.random() < 0.6 else history
-        self.right_later = truth.right_results(self.sequel)
+        self.has_late_record = rng.random() < 0.6
+        self.sequel = events.draw_sequel(rng, history) if self.has_late_record else history
         self.edited = events.draw_price_edit(rng, history) if case.has("lookup") and rng.random() < 0.7 else None
+        if rng.random() < 0.7:
+            owed = [period for period in truth.owed_to_scripts(history, self.upgrade) if period.overlaps(self.range)]
+            self.sequel = events.draw_retry(rng, self.sequel, owed)
+        self.right_later = truth.right_results(self.sequel)
+        self.new_retries = self.sequel.retries[len(history.retries):]
+        self.unfinished: list[Object] = []  # These are the repairs from a refused one on.
 
     def check(self, holds: object, what: str) -> None:
         self.batch.check(self.case, holds, what)
@@ -135,10 +144,14 @@ class Trial:
             self.batch.write_table(self.edited)
 
     def repair(self, report: Report) -> None:
-        for repair in report.repairs:
-            if repair["kind"] == "shell" and not repair.get("review"):
-                ran = self.batch.shell(repair["command"])
-                self.check(ran.returncode == 0, f"the repair {repair['command']} ends with {ran.returncode}: {ran.stderr[-600:]}")
+        unmarked = [repair for repair in report.repairs if repair["kind"] == "shell" and not repair.get("review")]
+        for i, repair in enumerate(unmarked):
+            ran = self.batch.shell(repair["command"])
+            start, end = campaign.range_of(self.case, repair["command"])
+            if ran.returncode == 1 and "would count twice" in ran.stderr and any(start <= retry.at < end for retry in self.new_retries):
+                self.unfinished = unmarked[i:]
+                return
+            self.check(ran.returncode == 0, f"the repair {repair['command']} ends with {ran.returncode}: {ran.stderr[-600:]}")
 
     def check_worker(self, before: Results) -> None:
         """Shows that the judge knows which spec has written each window. Other checks judge the growth of counters."""
@@ -174,11 +187,12 @@ class Trial:
         """An audit that leaves out a size or a stage owes nothing, because a backfill would write results that it has not seen."""
         if self.scope in (ONE_SIZE, ONE_STAGE) or self.may_lack_records or self.compacted:
             return
+        unfinished = {key for repair in self.unfinished for key in self.covered(repair, self.right | before)}
         for period in truth.owed_to_scripts(self.history, self.upgrade):
             if self.scope == PART and not (self.range.start <= period.start and period.end <= self.range.end):
                 continue
             keys = [key for key in self.right | before | after if period.start <= key.start and key.end <= period.end]
-            keys = [key for key in keys if truth.closing_step(self.history, key) < UNDEPLOYED]
+            keys = [key for key in keys if truth.closing_step(self.history, key) < UNDEPLOYED and key not in unfinished]
             if any(not agrees(self.right.get(key), before.get(key)) for key in keys):
                 self.batch.tally[OWED] += 1
                 self.batch.tally[OWED_AFTER_CHANGE] += any(map(self.is_before_change, self.right))
@@ -211,7 +225,9 @@ class Trial:
         self.batch.tally[self.scope] += 1
         self.batch.tally[VOUCHED] += len(self.reports) > 1
         self.batch.tally[COMPACTED] += bool(self.compacted)
-        self.batch.tally[LATE_MEANWHILE] += self.sequel is not self.history
+        self.batch.tally[LATE_MEANWHILE] += self.has_late_record
+        self.batch.tally[RETRIED_MEANWHILE] += len(self.new_retries)
+        self.batch.tally[REFUSED] += bool(self.unfinished)
         self.batch.tally[EDITED_MEANWHILE] += bool(self.edited)
         self.check_harmless(before, after)
         for report in self.reports:
@@ -297,5 +313,5 @@ def play(batch: Batch, seeds: range) -> None:
 
 
 if __name__ == "__main__":
-    outcomes = [LATE_BEFORE_CHANGE, WORSE, REVIEWED, UNREVIEWED, CHANGED, ADDED, OWED, OWED_AFTER_CHANGE, COUNTED_MEANWHILE]
-    campaign.main("histories", play, [*events.FEATURES, *THEMES, UPGRADED, *AUDITS, COMPACTED, LATE_MEANWHILE, EDITED_MEANWHILE, *outcomes])
+    outcomes = [LATE_BEFORE_CHANGE, WORSE, REVIEWED, UNREVIEWED, CHANGED, ADDED, WITHDRAWN, OWED, OWED_AFTER_CHANGE, COUNTED_MEANWHILE, REFUSED]
+    campaign.main("histories", play, [*events.FEATURES, *THEMES, UPGRADED, *AUDITS, COMPACTED, LATE_MEANWHILE, EDITED_MEANWHILE, RETRIED_MEANWHILE, *outcomes])

@@ -160,7 +160,7 @@ def first_stage(case: Case, with_late: bool) -> Results:
     found = {}
     for size in [case.size, *case.rollups]:
         for key, own in rows_by_result(case, size, rows).items():
-            if len(own) >= case.least_count:
+            if case.least_count <= len(own) <= (case.most_count or math.inf):
                 found[key] = {name: FUNCTIONS[name](own) for name in ["count", *case.aggregates]}
     return ranked(found, case.winners) if case.has("top") else found
 
