@@ -9,6 +9,7 @@ import contextlib
 import json
 import os
 import random
+import re
 import threading
 import time
 from collections.abc import Callable, Iterable, Iterator
@@ -47,7 +48,8 @@ def control_group() -> Iterator[list[str]]:
         yield prefix
 
 
-def measure(what: str, *arguments: str | Path, codes: tuple[int, ...] = (0,)) -> Cost:
+def measure(what: str, *arguments: str | Path, codes: tuple[int, ...] = (0,), prints: str = "") -> Cost:
+    """`prints` is a pattern that shows that the command has done its work."""
     log = WORK / f"{harness.unique('memory')}.log"
     began = time.monotonic()
     peak, cpu = 0, 0.0
@@ -58,7 +60,8 @@ def measure(what: str, *arguments: str | Path, codes: tuple[int, ...] = (0,)) ->
             time.sleep(0.01)
     seconds = time.monotonic() - began
     told = f"{what}: exit code {process.returncode}, {peak >> 20} MiB, {seconds:.1f} s, {cpu:.1f} s of CPU, {'in a' if prefix else 'without a'} control group"
-    expect(peak < LIMIT and process.returncode in codes, f"{told}\n{log.read_text()[-2000:]}")
+    output = log.read_text()
+    expect(peak < LIMIT and process.returncode in codes and re.search(prints, output), f"{told}\n{output[-2000:]}")
     print("ok ", told, flush=True)
     return Cost(peak, seconds - cpu)
 
@@ -100,13 +103,15 @@ def spec_of(topic: str, count: int = 1, where: str = "v >= 0") -> Path:
     return harness.write_spec(topic, {name: pipeline | {"sink": {"topic": name, "format": "json", "config": harness.FOR_EVER}} for name in names})
 
 
-def other_commands(what: str, topic: str, spec: Path) -> None:
-    """The exit codes 1 and 2 are for what these commands find in the records."""
-    explain = ["explain", "--at", "2026-01-01T00:30:00Z", "--only", min(json.loads(spec.read_text())["pipelines"])]
-    for verb, *flags in (["plan"], ["backfill", "--overwrite", *RANGE], ["audit", *RANGE], explain):
-        measure(f"{what}: {verb}", verb, "-f", spec, *flags, codes=(0, 1, 2))
-    measure(f"{what}: init", "init", topic, codes=(0, 1))
-    measure(f"{what}: tail", "tail", topic, "-n", "200", codes=(0, 1))
+def other_commands(topic: str, spec: Path, *mode: str) -> None:
+    """`mode` is that of the backfill. The exit codes 1 and 2 are for what these commands find in the records."""
+    first = min(json.loads(spec.read_text())["pipelines"])
+    measure(f"{topic}: plan", "plan", "-f", spec, codes=(0, 1), prints="Plan: ")
+    measure(f"{topic}: backfill", "backfill", "-f", spec, *RANGE, *mode, prints=r"3/3 computing windows.* of=[1-9]")
+    measure(f"{topic}: audit", "audit", "-f", spec, *RANGE, codes=(0, 2), prints="The audit")
+    measure(f"{topic}: explain", "explain", "-f", spec, "--at", "2026-01-01T00:30:00Z", "--only", first, codes=(0, 2))
+    measure(f"{topic}: init", "init", topic, codes=(0, 1), prints="pipelines|cannot be read")
+    measure(f"{topic}: tail", "tail", topic, "-n", "200", codes=(0, 1), prints=r"(?i)\bv\b|smaller -n")
 
 
 def crowd(topic: str, scale: int, compresses: bool) -> None:
@@ -115,7 +120,7 @@ def crowd(topic: str, scale: int, compresses: bool) -> None:
     one = run(f"{topic}: one pipeline", spec_of(topic))
     many = run(f"{topic}: {12 * scale} pipelines", spec_of(topic, 12 * scale), "--close-open")
     expect(scale > 1 or many.peak <= 2 * one.peak, "twelve pipelines need more than twice the memory of one")
-    other_commands(topic, topic, spec_of(topic, 12 * scale))
+    other_commands(topic, spec_of(topic, 12 * scale), "--overwrite")
 
 
 def long(topic: str, scale: int, compresses: bool) -> None:
@@ -188,7 +193,7 @@ def large(topic: str, scale: int, compresses: bool) -> None:
         edited = spec_of(name, where="v == 3")
         # With more than 1,000 unusable records at the end, the edited spec rightly refuses to take over.
         measure(f"{name}: run", "run", "-f", edited, "--until-end", "--memory-limit", "1GiB", codes=(0,) if scale == 1 else (0, 1))
-        other_commands(name, name, edited)
+        other_commands(name, edited, "--sink", f"{name}-trial")
         harness.delete_topics({name})
 
 
@@ -197,7 +202,7 @@ def bad(topic: str, scale: int, compresses: bool) -> None:
     fill(topic, 1, padded(10, 10, compresses), compresses)
     fill(topic, 1, padded(20_000 * scale, 100_000, compresses, end=b""), compresses)
     run(f"{topic}: run", spec_of(topic), "--close-open")
-    other_commands(topic, topic, spec_of(topic))
+    other_commands(topic, spec_of(topic), "--overwrite")
 
 
 def start(topic: str, scale: int, compresses: bool) -> None:
@@ -205,7 +210,7 @@ def start(topic: str, scale: int, compresses: bool) -> None:
     fill(topic, 64 * scale, padded(17 * 64 * scale, 900_000, compresses), compresses)
     cost = run(f"{topic}: run", spec_of(topic), "--start", "latest")
     expect(cost.idle < 10, f"the start has waited for {cost.idle:.0f} s")
-    other_commands(topic, topic, spec_of(topic))
+    other_commands(topic, spec_of(topic), "--sink", f"{topic}-trial")
 
 
 def main() -> None:

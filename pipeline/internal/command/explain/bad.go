@@ -14,7 +14,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
 	"github.com/aggrun/aggrun/pipeline/records"
 )
@@ -186,7 +185,7 @@ func (p *printer) joinedTime(t int64) int64 {
 // timesOf returns the event times of a bad record, or nil if they cannot be read.
 func (p *printer) timesOf(id stream.Partition, bad *stream.BadRecord) []int64 {
 	source, _ := p.plan.SourceOf(id.Topic)
-	return warned.RejectionOf(bad, p.plan.Sources[source].Spec.Time != nil, math.MaxInt64, math.MaxInt64).Times
+	return p.plan.RejectionOf(source, bad, math.MaxInt64, math.MaxInt64).Times
 }
 
 // mayBeInWindow goes by the event times of a bad record, or else by its neighbours.

@@ -21,10 +21,9 @@ func (g *gate) warnOfWaiting(p *partition, b *stream.Batch, timeLimit, now int64
 	}
 	s := g.shard
 	nextOffset := g.holds[p].nextOffset
-	hasTimeField := s.plan.Sources[p.Source].Spec.Time != nil
 	for i := range b.Bad {
 		if bad := &b.Bad[i]; bad.Offset >= nextOffset && s.plan.WarnsOf(p.ID, bad) {
-			g.warnBeforeWaiting(p, b, warned.RejectionOf(bad, hasTimeField, timeLimit, now))
+			g.warnBeforeWaiting(p, b, s.plan.RejectionOf(p.Source, bad, timeLimit, now))
 		}
 	}
 

@@ -144,8 +144,7 @@ func (s *shard) reviseForBad(p *partition, bad *stream.BadRecord) {
 	if s.plan.Spec.Updates.Revise == 0 {
 		return
 	}
-	hasTimeField := s.plan.Sources[p.Source].Spec.Time != nil
-	for _, eventTime := range warned.RejectionOf(bad, hasTimeField, warned.Farthest, s.scratch.now).Times {
+	for _, eventTime := range s.plan.RejectionOf(p.Source, bad, warned.Farthest, s.scratch.now).Times {
 		if eventTime < s.committedThrough {
 			s.noteLateRow(p, bad.Offset, s.plan.Pane(eventTime))
 		}

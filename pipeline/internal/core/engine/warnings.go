@@ -159,9 +159,7 @@ func (s *shard) warnOfBad(p *partition, b *stream.Batch, bad *stream.BadRecord) 
 		return
 	}
 	timeLimit := warned.Later(s.scratch.now, s.plan.MaxFuture)
-	r := warned.RejectionOf(bad, s.plan.Sources[p.Source].Spec.Time != nil, timeLimit, s.scratch.now)
-	r.Warning |= s.plan.SeriesWarning()
-	s.warnOfRejection(p, r)
+	s.warnOfRejection(p, s.plan.RejectionOf(p.Source, bad, timeLimit, s.scratch.now))
 }
 
 // warnOfUnknownSchema warns of a replayed row whose record was bad in its first reading, because of an unknown schema id.

@@ -7,6 +7,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -57,6 +58,13 @@ func (p Opened) SeriesWarning() stream.Warnings {
 		return stream.BadRecords
 	}
 	return 0
+}
+
+// RejectionOf is warned.RejectionOf for a record of the source with some index.
+func (p Opened) RejectionOf(source int, bad *stream.BadRecord, timeLimit, now int64) warned.Rejection {
+	r := warned.RejectionOf(bad, p.Sources[source].Spec.Time != nil, timeLimit, now)
+	r.Warning |= p.SeriesWarning()
+	return r
 }
 
 // CheckReadable returns a Stop if b has a Kafka batch that cannot be read, and that the spec does not dismiss.

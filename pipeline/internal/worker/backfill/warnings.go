@@ -79,9 +79,7 @@ func (s *scanner) warnOfRejections(p *scannedPartition, b *stream.Batch) {
 	rejections := futureRejections(source, b, timeLimit, s.task.startedAt)
 	for i := range b.Bad {
 		if bad := &b.Bad[i]; s.plan.WarnsOf(b.Partition, bad) {
-			r := warned.RejectionOf(bad, source.Spec.Time != nil, timeLimit, s.task.startedAt)
-			r.Warning |= s.plan.SeriesWarning()
-			rejections = append(rejections, r)
+			rejections = append(rejections, s.plan.RejectionOf(sourceIndex, bad, timeLimit, s.task.startedAt))
 		}
 	}
 	slices.SortStableFunc(rejections, func(a, b warned.Rejection) int { return cmp.Compare(a.Offset, b.Offset) })
