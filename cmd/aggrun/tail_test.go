@@ -68,11 +68,11 @@ func TestTailRefusesToHoldTooMuch(t *testing.T) {
 	for i := range 300 {
 		all = append(all, &kgo.Record{Offset: int64(i), Value: value})
 	}
-	if _, err := new(tailing).copyLast(slices.Clone(all), 200); err == nil || !strings.Contains(err.Error(), "Give a smaller -n") {
+	if _, err := new(tailing).lastThatFit(slices.Clone(all), 200); err == nil || !strings.Contains(err.Error(), "Give a smaller -n") {
 		t.Errorf("200 records of 1 MiB: %v", err)
 	}
-	kept, err := new(tailing).copyLast(all, 2)
-	if err != nil || len(kept) != 2 || kept[0].Offset != 298 || &kept[0].Value[0] == &value[0] {
-		t.Errorf("got %d records and %v, want copies of the last two", len(kept), err)
+	kept, err := new(tailing).lastThatFit(all, 2)
+	if err != nil || len(kept) != 2 || kept[0].Offset != 298 {
+		t.Errorf("got %d records and %v, want the last two", len(kept), err)
 	}
 }

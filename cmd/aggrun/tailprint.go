@@ -78,11 +78,13 @@ func (t *tailing) readLast(ctx context.Context, reader *results.Reader, n int) (
 			return nil, 0, err
 		}
 		t.versions.Add(polled)
-		past = append(past, polled...)
 		read += len(polled)
 		held += records.TotalSize(polled)
+		for _, r := range polled {
+			past = append(past, results.Clone(r)) // A record would keep its whole batch in memory.
+		}
 		if held > 2*tailBytes {
-			if past, err = t.copyLast(past, n); err != nil {
+			if past, err = t.lastThatFit(past, n); err != nil {
 				return nil, 0, err
 			}
 			held = records.TotalSize(past)
@@ -91,15 +93,12 @@ func (t *tailing) readLast(ctx context.Context, reader *results.Reader, n int) (
 	return t.last(past, n), read, nil
 }
 
-// copyLast is last, but returns copies, so that the memory of the other records is freed. It refuses more than tailBytes.
-func (t *tailing) copyLast(all []*kgo.Record, n int) ([]*kgo.Record, error) {
+// lastThatFit is last, but refuses more than tailBytes.
+func (t *tailing) lastThatFit(all []*kgo.Record, n int) ([]*kgo.Record, error) {
 	kept := t.last(all, n)
 	if records.TotalSize(kept) > tailBytes {
 		return nil, fmt.Errorf("the last %d records have more than %d MiB. Give a smaller -n, or use --since, which "+
 			"prints records as it reads them", n, tailBytes>>20)
-	}
-	for i, r := range kept {
-		kept[i] = results.Clone(r)
 	}
 	return kept, nil
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"math"
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/checkpoint"
@@ -61,20 +60,19 @@ func (c *Client) ReadBacklogs(ctx context.Context, b Backlogs, links []stages.Li
 	for _, link := range links {
 		byTopic[link.Topic] = link
 	}
-	const noTimeLimit = math.MaxInt64
-	failed, err := c.Read(ctx, noTimeLimit, b.stable, func(r *kgo.Record) {
+	failed, err := c.read(ctx, noTimeLimit, b.stable, func(r *kgo.Record) {
 		addToBacklog(b.ByPartition[stream.Partition{Topic: r.Topic, ID: r.Partition}], r, byTopic[r.Topic].Writer)
-	})
-	// A batch that cannot be read may have results of any window, so all windows stay open. The worker reports the batch.
-	maps.DeleteFunc(b.ByPartition, func(id stream.Partition, _ *stages.Backlog) bool { return canStepOver(failed[id.Topic]) })
-	maps.DeleteFunc(b.unstable, func(id stream.Partition, _ checkpoint.Range) bool { return b.ByPartition[id] == nil })
-	maps.DeleteFunc(failed, func(_ string, err error) bool { return canStepOver(err) })
+	}, false)
 	if err := cmp.Or(err, errors.Join(slices.Collect(maps.Values(failed))...)); err != nil {
 		return err
 	}
 	// A killed worker can leave a transaction open for a minute. Instead of waiting, we assume that it will commit.
 	return c.walk(ctx, b.unstable, func(id stream.Partition, s step) bool {
-		if !s.marker && s.offset < b.unstable[id].To {
+		switch {
+		case s.marker || s.offset >= b.unstable[id].To:
+		case s.unreadable:
+			b.ByPartition[id].AddUnknown(s.offset)
+		default:
 			b.ByPartition[id].Add(s.offset, s.timestamp*1e6)
 		}
 		return true
@@ -83,6 +81,10 @@ func (c *Client) ReadBacklogs(ctx context.Context, b Backlogs, links []stages.Li
 
 // addToBacklog adds a record of a writer's sink. writer is nil if a reload has just removed that pipeline.
 func addToBacklog(backlog *stages.Backlog, r *kgo.Record, writer *planner.Plan) {
+	if batch := records.StandsFor(r); batch != nil {
+		backlog.AddUnknown(batch.First) // The worker reports the batch.
+		return
+	}
 	if writer != nil {
 		end, isOwn := records.WindowEnd(r, writer.Spec.Identity())
 		shard := records.ShardOf(r) // Earlier releases did not write this header.

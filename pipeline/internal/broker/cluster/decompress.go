@@ -122,7 +122,8 @@ func withSmallWindow(batch []byte) []byte {
 	return batch
 }
 
-// Polled resets the count, and returns the claim of what was brought. The caller has to release that.
+// Polled resets the count, and returns the claim of what was brought. The caller has to release that, and to call
+// Release in the end, because the next claim may count already.
 func (d *Decompressor) Polled() *memory.Claim { return d.brought.Swap(d.brought.Load().Successor()) }
 
 // Release resets the count, and gives back the claim of what was brought.

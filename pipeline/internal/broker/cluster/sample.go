@@ -76,6 +76,9 @@ func (s *sample) tryAdd(id stream.Partition, r *kgo.Record) bool {
 	size := records.Size(kept)
 	share := s.claim.Share() / s.parts
 	equalPart := share / int64(len(s.partitions))
+	if len(p.records) == 0 {
+		share *= 2 // The first record of a partition says more than a further one of another.
+	}
 	if s.claim.Bytes() >= share && p.bytes+size > equalPart && s.hasRecords[id.Topic] {
 		return false
 	}

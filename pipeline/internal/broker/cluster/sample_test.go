@@ -54,3 +54,26 @@ func TestSampleKeepsTheNewestRecordsThatFit(t *testing.T) {
 		t.Errorf("a sample of %d records has the range %v: %v", len(found["a"]), ranges[id], err)
 	}
 }
+
+// The partition that answers first fills the share, and a record is larger than an equal part of it.
+func TestSmallTailHasEveryPartition(t *testing.T) {
+	const partitions, bytes = 8, 100 << 10
+	w := newWorld(t, kfake.SeedTopics(partitions, "a"))
+	producer, err := kgo.NewClient(kgo.SeedBrokers(w.fake.ListenAddrs()...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer producer.Close()
+	var all []*kgo.Record
+	for i := range int32(TailLeast * partitions) {
+		all = append(all, &kgo.Record{Topic: "a", Partition: i % partitions, Value: make([]byte, bytes/partitions)})
+	}
+	if err := producer.ProduceSync(t.Context(), all...).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+
+	tail := w.client.SmallTail(t.Context(), "a", 1, bytes)
+	if last, size := tail.Last(1), records.TotalSize(tail.Records); len(last) != partitions || size > 3*bytes {
+		t.Errorf("the sample has the last record of %d partitions, and %d bytes", len(last), size)
+	}
+}

@@ -42,7 +42,7 @@ func (c *Client) Tails(ctx context.Context, topics []string, n int64) map[string
 	return c.tails(ctx, topics, n, 1)
 }
 
-// SmallTail is Tails for one topic, with records of about the given number of bytes at most.
+// SmallTail is Tails for one topic, with a share of about the given number of bytes.
 func (c *Client) SmallTail(ctx context.Context, topic string, n, bytes int64) *Tail {
 	return c.tails(ctx, []string{topic}, n, max(memory.ReadBudget.Share()/bytes, 1))[topic]
 }
@@ -138,7 +138,16 @@ func (c *Client) Consume(all Ranges) (*Consumer, error) {
 // cannot be read; these are deleted from unread too. A topic with an unreadable batch is in failed,
 // but its other records are read. use may delete a partition to end its reading.
 func (c *Client) Read(ctx context.Context, limit time.Duration, unread Ranges, use func(*kgo.Record)) (failed map[string]error, err error) {
-	return c.read(ctx, limit, unread, use, false)
+	all := map[string]error{}
+	failed, err = c.read(ctx, limit, unread, func(r *kgo.Record) {
+		if batch := records.StandsFor(r); batch != nil {
+			all[r.Topic] = cmp.Or(all[r.Topic], error(batch))
+			return
+		}
+		use(r)
+	}, false)
+	maps.Copy(all, failed)
+	return all, err
 }
 
 // ReadWhole is Read, and fails if compaction has removed records of the ranges. It gives use the stand-ins of unreadable batches.
@@ -146,6 +155,7 @@ func (c *Client) ReadWhole(ctx context.Context, limit time.Duration, unread Rang
 	return c.read(ctx, limit, unread, use, true)
 }
 
+// read is ReadWhole, but looks for compaction only if whole is set.
 func (c *Client) read(ctx context.Context, limit time.Duration, unread Ranges, use func(*kgo.Record), whole bool) (failed map[string]error, err error) {
 	if len(unread) == 0 {
 		return nil, nil
@@ -180,11 +190,7 @@ func (c *Client) read(ctx context.Context, limit time.Duration, unread Ranges, u
 				unread[id] = checkpoint.Range{From: f.Records[n-1].Offset + 1, To: wanted.To}
 			}
 			for _, rec := range f.Records {
-				switch batch := records.StandsFor(rec); {
-				case !ok || firstOffsetOf(rec) >= wanted.To || rec.Attrs.IsControl():
-				case batch != nil && !whole:
-					failed[id.Topic] = cmp.Or(failed[id.Topic], error(batch))
-				default:
+				if ok && firstOffsetOf(rec) < wanted.To && !rec.Attrs.IsControl() {
 					use(rec)
 				}
 			}

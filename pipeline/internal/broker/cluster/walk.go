@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -25,10 +26,11 @@ const (
 
 // step is a record that a walk has come to.
 type step struct {
-	offset    int64
-	timestamp int64 // ms; negative if the record has none
-	marker    bool  // it ends a transaction
-	removed   int64 // how many offsets right before it have lost their records
+	offset     int64
+	timestamp  int64 // ms; negative if the record has none
+	unreadable bool  // it is a batch that cannot be read
+	marker     bool  // it ends a transaction
+	removed    int64 // how many offsets right before it have lost their records
 }
 
 // walk calls visit for the records of each range, in the order of offsets, until visit returns false or the range
@@ -109,6 +111,7 @@ func (all Ranges) visit(id stream.Partition, fetched []*kgo.Record, visit func(s
 		}
 		first := max(firstOffsetOf(rec), r.From)
 		s := step{offset: first, timestamp: rec.Timestamp.UnixMilli(), marker: rec.Attrs.IsControl(), removed: first - r.From}
+		s.unreadable = records.StandsFor(rec) != nil
 		r.From = rec.Offset + 1
 		if !visit(id, s) || r.From >= r.To {
 			return false

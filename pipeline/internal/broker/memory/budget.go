@@ -26,12 +26,14 @@ const (
 	largestBudget = 128 << 20
 	// LargestShare is the most bytes that a share of ReadBudget can have.
 	LargestShare = largestBudget / 2
-	// SmallClaim is the size in bytes below which a claim is not counted. A share is never smaller.
+	// SmallClaim is the size in bytes below which a claim is not counted, unless it is a successor. A share is never smaller.
 	SmallClaim = 256 << 10
 	// blocksFor is for how long after its last use a claim can keep others waiting.
 	blocksFor = 2 * time.Second
 	// forgottenAfter is when a claim counts as released, as those of a pipeline that has ended in the middle of a poll.
 	forgottenAfter = time.Minute
+	// awaitedFor is for how long a successor counts while nothing arrives for it. Its reader has then probably caught up.
+	awaitedFor = 5 * time.Second
 	// TurnCheck is how often a claim that waits looks whether it is its turn.
 	TurnCheck = 2 * time.Millisecond
 )
@@ -60,7 +62,10 @@ func (b *Budget) Claims() int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := time.Now()
-	maps.DeleteFunc(b.usedAt, func(_ *Claim, at time.Time) bool { return now.Sub(at).Abs() > forgottenAfter })
+	maps.DeleteFunc(b.usedAt, func(c *Claim, at time.Time) bool {
+		idle := now.Sub(at).Abs()
+		return idle > forgottenAfter || idle > awaitedFor && c.Bytes() < SmallClaim
+	})
 	return int64(len(b.usedAt) + len(b.waiting))
 }
 
@@ -91,7 +96,7 @@ type Claim struct {
 	budget  *Budget
 	bytes   atomic.Int64
 	hadTurn atomic.Bool
-	isEarly bool // it has counted from the start
+	isEarly bool         // it has counted from the start
 	share   atomic.Int64 // the share when the claim was last counted; a small claim has no limit
 }
 

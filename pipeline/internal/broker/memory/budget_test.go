@@ -92,16 +92,23 @@ func TestClaimsShareTheBudget(t *testing.T) {
 
 // A reader that waits for its broker has released one poll, and does not know the size of the next.
 func TestReadersOfABacklogCountBetweenTheirPolls(t *testing.T) {
-	b := newTestBudget()
-	large, _ := admitted(t.Context(), b, SmallClaim)
-	next := large.Successor()
-	large.Release()
-	if b.Claims() != 1 {
-		t.Errorf("a reader with a backlog has %d claims", b.Claims())
-	}
-	next.Successor()
-	next.Release()
-	if b.Claims() != 0 {
-		t.Errorf("a reader that has caught up has %d claims", b.Claims())
-	}
+	synctest.Test(t, func(t *testing.T) {
+		b := newTestBudget()
+		large, _ := admitted(t.Context(), b, SmallClaim)
+		small := large.Successor()
+		large.Successor() // Nothing arrives for this one.
+		large.Release()
+		if b.Claims() != 2 {
+			t.Errorf("two readers with a backlog have %d claims", b.Claims())
+		}
+		small.Successor()
+		small.Release()
+		if b.Claims() != 1 {
+			t.Errorf("one of them has had a small poll, and they have %d claims", b.Claims())
+		}
+		time.Sleep(2 * awaitedFor)
+		if b.Claims() != 0 {
+			t.Errorf("the topic of the other is quiet, and they have %d claims", b.Claims())
+		}
+	})
 }

@@ -13,7 +13,7 @@ import (
 // windows. When these hold much, the partitions that are far ahead are paused until the slowest one comes near.
 //
 // Alignment only decides when records are fetched. If records of a paused partition still arrive, they are applied as
-// usual. The slowest partition is paused only for dead letters, and only until they can be committed.
+// usual. The slowest partition is paused only for its dead letters, and only until its shard can commit them.
 //
 // Two measures say how much the open windows hold: the number of group states, as a share of planner.Opened.Cells, and
 // the number of values that exact quantiles, counters and gauges keep, as a share of max_samples. A group state is what
@@ -62,14 +62,13 @@ func (s *shard) allowedLead(p *partition, inBacklog bool) (far, near uint64) {
 }
 
 // align adds to a request the partitions that have to be paused, and the paused ones that can be read again. A paused
-// partition is read again when the slowest one has come near, or when the open windows have room. Pausing or resuming
-// marks the shard as changed, so that the next step computes again which windows are closed.
-//
-// tooManyLetters says that the last step has left more dead letters than their limit, so their commit has failed.
-func (s *shard) align(now int64, tooManyLetters bool, r *Request) {
+// partition is read again when the slowest one has come near, or when the open windows have room. One with too many dead
+// letters is paused until its shard can commit. Pausing or resuming marks the shard as changed, so that the next step
+// computes again which windows are closed.
+func (s *shard) align(now int64, r *Request) {
 	crowded := s.store.Crowded()
 	roomy := s.store.Roomy()
-	if !crowded && !s.anyPaused && s.pending.ready && !tooManyLetters {
+	if !crowded && !s.anyPaused && s.pending.ready {
 		return
 	}
 	s.anyPaused = false
@@ -78,14 +77,14 @@ func (s *shard) align(now int64, tooManyLetters bool, r *Request) {
 	for _, p := range s.partitions {
 		far, near := s.allowedLead(p, inBacklog)
 		lead := p.aheadOf(slowest)
-		waitsForLetters := tooManyLetters || s.hoardsLetters(p)
+		hoardsLetters := s.hoardsLetters(p)
 		switch {
-		case p.flow.paused && !waitsForLetters && (roomy || lead <= near):
+		case p.flow.paused && !hoardsLetters && (roomy || lead <= near):
 			p.flow.paused = false
 			p.idle.activeSince = now // It could not bring records while it was paused, so any silence begins now.
 			s.changed = true
 			r.Resume = append(r.Resume, p.ID)
-		case (waitsForLetters || crowded && lead > far) && s.mayPause(p, now):
+		case (hoardsLetters || crowded && lead > far) && s.mayPause(p, now):
 			p.flow.paused = true
 			s.changed = true
 			r.Pause = append(r.Pause, p.ID)
@@ -97,9 +96,18 @@ func (s *shard) align(now int64, tooManyLetters bool, r *Request) {
 }
 
 // hoardsLetters reports whether a partition has more than its part of the memory for dead letters, while its shard cannot
-// commit them, as during the replay of another partition.
+// commit them, as during the replay of another partition. If a commit is tried and fails, the client stops all reading.
 func (s *shard) hoardsLetters(p *partition) bool {
-	return !s.pending.ready && p.uncommitted.letterBytes > s.letterLimit.Bytes/int64(len(s.partitions))
+	if s.pending.ready {
+		return false
+	}
+	bytes := p.uncommitted.letterBytes
+	for _, rollup := range s.otherSizes {
+		if inRollup := rollup.partition(p.ID); inRollup != nil {
+			bytes = max(bytes, inRollup.uncommitted.letterBytes) // A rollup can refuse records by itself.
+		}
+	}
+	return bytes > s.letterLimit.Bytes/int64(len(s.partitions))
 }
 
 // hasLongBacklogAt reports whether a partition with the given watermark has more than statesAhead offsets left to read.

@@ -194,7 +194,7 @@ func TestAlign(t *testing.T) {
 			sh.partitions = append(sh.partitions, &c.parts[i])
 		}
 		var r Request
-		sh.align(now, false, &r)
+		sh.align(now, &r)
 		if got := fmt.Sprint(numbers(r.Resume), " ", numbers(r.Pause)); got != c.want {
 			t.Errorf("%s: resumed and paused %s, want %s", name, got, c.want)
 		}
@@ -228,12 +228,12 @@ func TestManyGroupsKeepPartitionsClose(t *testing.T) {
 		fast.progress.watermark += c.lead
 		fast.flow.resumed = true
 		fast.Held = c.held
-		sh.align(0, false, new(Request))
+		sh.align(0, new(Request))
 		if fast.flow.paused != c.wantPaused {
 			t.Errorf("%+v: paused is %t", c, fast.flow.paused)
 		}
 		slow.progress.watermark = fast.progress.watermark
-		sh.align(0, false, new(Request))
+		sh.align(0, new(Request))
 		if fast.flow.paused {
 			t.Errorf("%+v: still paused after the other partition has caught up", c)
 		}

@@ -155,7 +155,7 @@ func (size *Size) shouldCommitAgain() bool {
 // their limit on memory.
 func (size *Size) enoughPending() bool {
 	pending := &size.pending
-	if size.hasTooManyLetters() {
+	if pending.letterBytes > size.letterLimit.Bytes {
 		return true
 	}
 	cost := int(size.costFactor())
@@ -172,9 +172,6 @@ func (size *Size) enoughPending() bool {
 	enoughStates := min(size.plan.Cells/4*cost, size.plan.Cells)
 	return pending.states > 0 && size.store.Share(pending.states) >= enoughStates
 }
-
-// hasTooManyLetters reports whether the dead letters that could be committed exceed their limit on memory.
-func (size *Size) hasTooManyLetters() bool { return size.pending.letterBytes > size.letterLimit.Bytes }
 
 // maxResults returns roughly how many results one commit takes. That is the plan's limit, which is lower for wide
 // results. Under a broker quota the client may report a lower one in resultLimit, where 0 means none.

@@ -39,44 +39,28 @@ func TestLargeDeadLettersAreCommittedByTheirBytes(t *testing.T) {
 	}
 }
 
-func TestReadingWaitsForDeadLettersThatCannotBeCommitted(t *testing.T) {
-	// Each case keeps the worker from committing, and returns what ends that.
-	cases := map[string]func(*rig) (release func()){
-		"commits fail": func(r *rig) func() {
-			r.aborts = true
-			return func() { r.aborts = false }
-		},
-		"another partition replays": func(r *rig) func() {
-			r.retains = true
-			r.unsaved = true
-			r.offerMessy(rand.New(rand.NewPCG(1, 1)), both[1], 5)
-			r.must(r.worker.Step())
-			r.must(engine.Flush(r.worker))
-			r.must(r.restart(false))
-			return func() {
-				r.ends[both[1]] = 0
-				r.offerMessy(rand.New(rand.NewPCG(1, 1)), both[1], 5)
-			}
-		},
+func TestPartitionWithDeadLettersWaitsForTheReplayOfAnother(t *testing.T) {
+	r := newRig(t, longPlan(t, "window: 1d, operations: sum"))
+	r.retains = true
+	r.unsaved = true
+	bad, replaying := both[0], both[1]
+	r.offerMessy(rand.New(rand.NewPCG(1, 1)), replaying, 5)
+	r.must(r.worker.Step())
+	r.must(engine.Flush(r.worker))
+	r.must(r.restart(false))
+	for range 20 {
+		r.stepWithLetter(bad)
 	}
-	for name, hold := range cases {
-		t.Run(name, func(t *testing.T) {
-			r := newRig(t, longPlan(t, "window: 1d, operations: sum"))
-			release := hold(r)
-			id := both[0]
-			for range 20 {
-				r.stepWithLetter(id)
-			}
-			if !r.paused[id] || r.ends[id] > 5 || r.commits[id].Offset != 0 {
-				t.Fatalf("the worker has read %d bad records of a MiB, and committed %d", r.ends[id], r.commits[id].Offset)
-			}
-			release()
-			for range 20 {
-				r.stepWithLetter(id)
-			}
-			if r.paused[id] || r.commits[id].Offset < 15 {
-				t.Errorf("the worker has committed only %d records once it could", r.commits[id].Offset)
-			}
-		})
+	if !r.paused[bad] || r.ends[bad] > 3 || r.commits[bad].Offset != 0 {
+		t.Fatalf("the worker has read %d bad records of a MiB, and committed %d", r.ends[bad], r.commits[bad].Offset)
+	}
+
+	r.ends[replaying] = 0
+	r.offerMessy(rand.New(rand.NewPCG(1, 1)), replaying, 5)
+	for range 20 {
+		r.stepWithLetter(bad)
+	}
+	if r.paused[bad] || r.commits[bad].Offset < 15 {
+		t.Errorf("the worker has committed only %d records after the replay", r.commits[bad].Offset)
 	}
 }

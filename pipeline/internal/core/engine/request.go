@@ -62,7 +62,7 @@ func (size *Size) request(endsAskedAt int64) Request {
 			s.gate.request(&r) // The gate reads records again that had to wait until their spans were declared.
 		}
 		if !size.isRollup {
-			s.align(size.now, size.hasTooManyLetters(), &r) // This pauses the partitions that are far ahead of the others.
+			s.align(size.now, &r) // This pauses the partitions that are far ahead of the others.
 		}
 	}
 	size.requestSnapshot(&r)

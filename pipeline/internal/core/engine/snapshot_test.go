@@ -74,7 +74,6 @@ type rig struct {
 	narrow   bool                  // snapshots are loaded as 0.9.0 would have written them
 	retains  bool                  // the source keeps all records
 	warnings stream.Warnings       // of all results
-	aborts   bool                  // every commit fails
 	paused   map[stream.Partition]bool
 
 	worker *engine.Worker
@@ -189,9 +188,6 @@ func (r *rig) Poll(req engine.Request) (engine.Fetch, error) {
 }
 
 func (r *rig) Commit(c *engine.Commit) (bool, error) {
-	if r.aborts {
-		return false, nil
-	}
 	r.state.Append(c.State...)
 	for _, o := range c.Offsets {
 		r.commits[o.Partition] = checkpoint.Committed{Offset: o.At, Metadata: o.Metadata}

@@ -99,6 +99,9 @@ func (b *Backlog) Add(offset, eventTime int64) {
 	block.Reached = min(block.Reached, eventTime)
 }
 
+// AddUnknown notes records that cannot be read. They may be of any window, so none closes before them.
+func (b *Backlog) AddUnknown(offset int64) { b.Add(offset, stream.None) }
+
 // Marks returns the marks of the backlog in the order of their offsets. The last one is the mark at its end.
 func (b *Backlog) Marks() []Mark {
 	b.splitAtStop(b.end.Offset - 1)

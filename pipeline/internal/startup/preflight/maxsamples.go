@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"strings"
 	"time"
 
@@ -169,6 +170,7 @@ func (c *check) findDailyRates(ctx context.Context, histories map[stream.Partiti
 // probe reads earlier records, until the histories show where a window begins, or that it fits in max_samples.
 func (c *check) probe(ctx context.Context, usable Topics, histories map[stream.Partition]*history, length time.Duration) {
 	const rounds = 8 // These narrow a billion offsets down to within a tenth.
+	const parts = 2  // A round gets half of a sample's memory.
 	for range rounds {
 		var atMost float64
 		ranges := cluster.Ranges{}
@@ -181,13 +183,17 @@ func (c *check) probe(ctx context.Context, usable Topics, histories map[stream.P
 		if atMost <= float64(c.plan.Spec.MaxSamples) {
 			return
 		}
-		read, _, _ := c.cluster.Sample(ctx, ranges, 1)
+		asked := maps.Clone(ranges)
+		read, _, _ := c.cluster.Sample(ctx, ranges, parts)
 		found := c.densities(ctx, usable, func(topic string) []*kgo.Record { return read[topic] })
 		if len(found) == 0 {
 			return
 		}
 		for id, d := range found {
 			histories[id].addProbe(d, ranges[id], length)
+		}
+		if !maps.Equal(ranges, asked) {
+			return // The records are so large that further rounds would delay the start.
 		}
 	}
 }

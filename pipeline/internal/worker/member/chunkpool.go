@@ -58,7 +58,7 @@ func (p *chunkPool) grow(n int) {
 	}
 }
 
-// put makes a chunk free. The chunk keeps its content until a reader takes it or polls, or until the membership is idle.
+// put makes a chunk free. The chunk keeps any content until a reader takes it or polls, or until the membership is idle.
 func (p *chunkPool) put(c *chunk) {
 	p.mu.Lock()
 	p.stack = append(p.stack, c)

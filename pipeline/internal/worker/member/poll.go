@@ -111,9 +111,17 @@ func (m *Membership) awaitInput() map[stream.Partition]stream.End {
 		m.caughtUp()
 	}
 
+	// Too many dead letters make the worker commit after each poll. So as long as they are refused, it gets no further ones.
+	decoded := m.decoded
+	if m.lettersRefused {
+		decoded = nil
+		m.lettersRefused = false
+		m.emptyPolls = 0 // The backlog is not over.
+	}
+
 	m.pollTimer.Reset(wait)
 	select {
-	case c := <-m.decoded:
+	case c := <-decoded:
 		m.workerChunk = c
 		m.emptyPolls = 0
 	case ends := <-m.endAnswers:

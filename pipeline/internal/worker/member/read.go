@@ -352,7 +352,7 @@ func (r *reader) takeChunk(poll *pollResult, wantedRecords int) (*chunk, error) 
 	if c == nil {
 		return nil, r.ctx.Err()
 	}
-	r.releaseChunk(c) // The worker puts chunks back as they are, so this one may still refer to an earlier poll.
+	r.releaseChunk(c) // The worker usually puts chunks back as they are, so this one may still refer to an earlier poll.
 	c.Reserve(wantedRecords)
 	c.poll = poll
 	poll.references.Add(1)
