@@ -183,12 +183,19 @@ class Trial:
             hides_later = "aggrun-backfill" in headers and end < latest[message.key()]
             self.check(not hides_later, f"HARM: in {self.compacted}, compaction would keep the window of {message.key()!r} that ends at {oracle.stamp(end)}")
 
+    def warned_of_deletion(self, before: Results) -> list[Period]:
+        """Returns the audited windows that warn of a deleted topic. With --complete-from, they are wrong for that alone."""
+        if not self.history.deleted_topics:
+            return []
+        warned = [Period(key.start, key.end) for key, values in before.items() if "windows-partial" in values["$warnings"]]
+        return [window for window in warned if self.range.start <= window.start and window.end <= self.range.end]
+
     def check_useful(self, before: Results, after: Results) -> None:
         """An audit that leaves out a size or a stage owes nothing, because a backfill would write results that it has not seen."""
         if self.scope in (ONE_SIZE, ONE_STAGE) or self.may_lack_records or self.compacted:
             return
         unfinished = {key for repair in self.unfinished for key in self.covered(repair, self.right | before)}
-        for period in truth.owed_to_scripts(self.history, self.upgrade):
+        for period in truth.owed_to_scripts(self.history, self.upgrade, self.warned_of_deletion(before)):
             if self.scope == PART and not (self.range.start <= period.start and period.end <= self.range.end):
                 continue
             keys = [key for key in self.right | before | after if period.start <= key.start and key.end <= period.end]

@@ -29,6 +29,14 @@ def hull(periods: Iterable[Period]) -> Period:
     return Period(min(starts), max(ends))
 
 
+def chained(periods: Iterable[Period]) -> list[Period]:
+    """Joins the periods that overlap."""
+    chains: list[Period] = []
+    for period in sorted(periods):
+        chains.append(hull([chains.pop(), period]) if chains and chains[-1].overlaps(period) else period)
+    return chains
+
+
 def as_read(version: Version, sent: Iterable[Sent]) -> Case:
     """Returns a case whose records are those that a version counts, each with its value in v."""
     records = []
@@ -141,11 +149,11 @@ def always_needs_review(case: Case) -> bool:
     return case.has("counters", "sessions", "top") or (case.has("lookup") and not case.has("dated table"))
 
 
-def owed_to_scripts(history: History, upgrade: int) -> list[Period]:
+def owed_to_scripts(history: History, upgrade: int, also_wrong: Iterable[Period] = ()) -> list[Period]:
     """Returns the neighbourhoods of the late records that have to be repaired without review.
 
     Such a neighbourhood begins after the last change, and has no doubtful record. Those that overlap count as one,
-    because one backfill may serve them.
+    because one backfill may serve them. That backfill also covers the windows of also_wrong that overlap it.
     """
     case = history.case
     if always_needs_review(case):
@@ -153,7 +161,6 @@ def owed_to_scripts(history: History, upgrade: int) -> list[Period]:
     changed = max(last_change(history, pipeline, upgrade) for pipeline in (case.name, case.stage))
     settled = history.pauses[changed - 1] if changed else 0
     doubtful = [reach(history, period) for period in set(doubtful_periods(history))]
-    joined: list[Period] = []
-    for period in sorted(reach(history, moment(sent.record)) for sent in history.sent if sent.record.late):
-        joined.append(hull([joined.pop(), period]) if joined and joined[-1].overlaps(period) else period)
-    return [period for period in joined if period.start >= settled and not any(map(period.overlaps, doubtful))]
+    late = chained(reach(history, moment(sent.record)) for sent in history.sent if sent.record.late)
+    safe = [chain for chain in chained([*late, *also_wrong]) if chain.start >= settled and not any(map(chain.overlaps, doubtful))]
+    return [period for period in late if any(map(period.overlaps, safe))]
