@@ -149,6 +149,9 @@ func TestRetriesBetweenAnAuditAndItsRepair(t *testing.T) {
 			wantRefusal(s, report)
 			s.wantSum(ofAllDays, "1d")
 			s.advises("", "", noRepair, "--allow repeats-missed")
+			s.set("source: {topics: MY-orders, format: json, time: {field: t, unit: s}, unique: {by: [$partition, id], within: 9d}}")
+			s.backfill("--overwrite")
+			s.wantSum(ofAllDays+7+1, "1d")
 		},
 		"in another shard": func(s *auditStage) {
 			deployOrders(s, 2, "9d", "shard: partition", "group_by: [g, $partition]")
@@ -168,6 +171,14 @@ func TestRetriesBetweenAnAuditAndItsRepair(t *testing.T) {
 			s.set("source: {topics: MY-orders, format: json, time: {field: t, unit: s}, unique: {by: id, within: 9d}}")
 			s.backfill("--overwrite")
 			s.wantSum(ofAllDays+7, "1d")
+		},
+		"of an id that a later event has used again": func(s *auditStage) {
+			deployOrders(s, 1, "20h")
+			s.put("orders", 0, december(4, 23), fmt.Sprint(`"x":7,"id":`, 3*1152))
+			report := s.advises("", "4-5")
+			retryFirstOf(s, 4, 0)
+			wantRefusal(s, report)
+			s.wantSum(ofAllDays, "1d")
 		},
 		"that would make having leave out a right result": func(s *auditStage) {
 			deployOrders(s, 2, "9d", "having: count <= 1152")

@@ -75,7 +75,7 @@ func collectDoubts(listed *listedRecords, ids *seenIDs, w *engine.Worker) Doubts
 	return doubts
 }
 
-// seenIDs remembers in which partition each id has counted last.
+// seenIDs remembers in which partition each id has counted last. Earlier events with that id are kept under keyOfEvent.
 type seenIDs struct {
 	layout   *layout
 	byHash   map[uint64]seenID // The hash covers the topic too.
@@ -103,7 +103,11 @@ func (s *seenIDs) observe(from stream.Partition, offset int64, idHash uint64, ev
 		return
 	}
 	idHash ^= maphash.String(idSeed, from.Topic)
-	other, isKnown := s.byHash[idHash]
+	key := keyOfEvent(idHash, eventTime)
+	if _, isKept := s.byHash[key]; !isKept {
+		key = idHash
+	}
+	other, isKnown := s.byHash[key]
 	distance := max(eventTime-other.eventTime, other.eventTime-eventTime)
 	isInOtherPartition := other.partition != from.ID && distance <= windows.plan.UniqueOf(from.Topic).Within
 	wasForgotten := distance == 0 && other.offset != uint32(offset)
@@ -113,11 +117,23 @@ func (s *seenIDs) observe(from stream.Partition, offset int64, idHash uint64, ev
 			s.strayCopies.add(windows, shard, recordPlace{from, offset}, other.eventTime)
 		}
 	}
-	if !isKnown && int64(len(s.byHash)) >= windows.plan.MaxSamples/unique.Values { // A deduplicator has the same limit.
+	if isKnown && distance != 0 { // The id is used again, but the other event may still get a retry.
+		s.remember(keyOfEvent(idHash, other.eventTime), other)
+	}
+	s.remember(key, seenID{eventTime: eventTime, partition: from.ID, offset: uint32(offset)})
+}
+
+func keyOfEvent(idHash uint64, eventTime int64) uint64 {
+	return idHash ^ maphash.Comparable(idSeed, eventTime)
+}
+
+func (s *seenIDs) remember(key uint64, seen seenID) {
+	limit := s.layout.windows.plan.MaxSamples / unique.Values // A deduplicator has the same one.
+	if _, isKnown := s.byHash[key]; !isKnown && int64(len(s.byHash)) >= limit {
 		s.isFull = true
 		return
 	}
-	s.byHash[idHash] = seenID{eventTime: eventTime, partition: from.ID, offset: uint32(offset)}
+	s.byHash[key] = seen
 }
 
 // forgetOld drops the ids that no unread record of the windows can repeat. It is called between two batches.
