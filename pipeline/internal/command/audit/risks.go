@@ -75,7 +75,8 @@ var risks = [riskCount]struct {
 	lacksSamples: {text: "A counter or a gauge may continue from a sample within max_gap that the source has lost, whatever " +
 		"--complete-from says."},
 	countsStrayCopy: {code: finding.RepeatsMissed, text: "A retry is in another partition or has come after unique.within, " +
-		"so it would count twice, and a backfill refuses to add records to its windows. Leave one of the two out with where."},
+		"so it would count twice, and a backfill refuses to add records to its windows. Raise unique.within if it only came " +
+		"late. Otherwise leave one of the two out with where, or add $partition to unique to count both."},
 	countsDismissed: {code: finding.DismissedReadable, text: "A dismissed record can now be read, so it would count beside " +
 		"its corrected copy. Leave one of the two out with where, and remove the entry from source.dismiss."},
 	countsUnchecked: {code: finding.DuplicatesUnchecked, text: "A late record may be a retry that unique has forgotten, so all " +

@@ -45,6 +45,7 @@ func (j *judge) mayAddStrayCopy(r *stream.Result, copies Suspects) bool {
 
 func (j *Job) refuseStrayCopies() error {
 	return stream.Stopf("some records, such as %s, would count twice, because they repeat one that is in another partition "+
-		"or that unique has forgotten. Leave the copies out with where, raise unique.within if they only came late, or choose a "+
-		"range without them. An audit names the windows that can be repaired", j.strayCopies.Example)
+		"or that unique has forgotten. Raise unique.within if they only came late. If they are in another partition, leave "+
+		"them out with where, or add $partition to unique to count both. An audit names the windows that can be repaired",
+		j.strayCopies.Example)
 }
