@@ -28,6 +28,8 @@ def close_december(reader: Reader, worker: Process) -> None:
     shown = [list(row) for row in re.findall(r"^\| (\w+) \| (\d+) \| ([\d.]+) \| ?(\S*) \|$", PAGE, re.MULTILINE)]
     expect(shown, "the guide shows no bills")
     await_table("trial: the bills are those in the guide", lambda: reader.sql(BILLS), shown)
+    days = "SELECT window_status FROM usage WHERE aggrun_sink = 'usage-1d'"
+    await_table("trial: both days of both customers have closed too", lambda: reader.sql(days), [["final"]] * 4)
     reader.enter(AUDIT, 2)
     reader.enter(AUDIT_WITH_HOLDS)
     invoices = WRITE_INVOICES + "SELECT customer FROM invoices"
