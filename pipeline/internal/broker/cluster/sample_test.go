@@ -57,7 +57,7 @@ func TestSampleKeepsTheNewestRecordsThatFit(t *testing.T) {
 
 // The partition that answers first fills the share, and a record is larger than an equal part of it.
 func TestSmallTailHasEveryPartition(t *testing.T) {
-	const partitions, bytes = 8, 100 << 10
+	const partitions, bytes = 8, 1 << 20
 	w := newWorld(t, kfake.SeedTopics(partitions, "a"))
 	producer, err := kgo.NewClient(kgo.SeedBrokers(w.fake.ListenAddrs()...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
