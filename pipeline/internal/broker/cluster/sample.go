@@ -20,7 +20,7 @@ import (
 // sample collects copies of the records in some ranges.
 type sample struct {
 	claim      *memory.Claim
-	parts      int64
+	mostBytes  int64
 	partitions map[stream.Partition]*sampled
 	hasRecords map[string]bool // by topic
 }
@@ -33,9 +33,9 @@ type sampled struct {
 
 // Sample returns the committed records of some ranges by topic, or as many of the last ones as fit. Those of a partition
 // follow each other without a gap, and each topic gets at least one. If a range is cut short, it is narrowed to the
-// records that are returned. parts is the number of samples that divide one share. failed is as in Read.
-func (c *Client) Sample(ctx context.Context, ranges Ranges, parts int64) (byTopic map[string][]*kgo.Record, failed map[string]error, err error) {
-	s := sample{claim: memory.ReadBudget.Claim(), parts: parts, partitions: map[stream.Partition]*sampled{}, hasRecords: map[string]bool{}}
+// records that are returned. mostBytes takes the place of the share if it is less. failed is as in Read.
+func (c *Client) Sample(ctx context.Context, ranges Ranges, mostBytes int64) (byTopic map[string][]*kgo.Record, failed map[string]error, err error) {
+	s := sample{claim: memory.ReadBudget.Claim(), mostBytes: mostBytes, partitions: map[stream.Partition]*sampled{}, hasRecords: map[string]bool{}}
 	defer s.claim.Release()
 	for id := range ranges {
 		s.partitions[id] = &sampled{}
@@ -74,7 +74,7 @@ func (s *sample) tryAdd(id stream.Partition, r *kgo.Record) bool {
 	p := s.partitions[id]
 	kept := records.CloneStart(r)
 	size := records.Size(kept)
-	share := s.claim.Share() / s.parts
+	share := min(s.claim.Share(), s.mostBytes)
 	equalPart := share / int64(len(s.partitions))
 	if len(p.records) == 0 {
 		share *= 2 // The first record of a partition says more than a further one of another.

@@ -48,7 +48,7 @@ func TestSampleKeepsTheNewestRecordsThatFit(t *testing.T) {
 
 	id := stream.Partition{Topic: "a"}
 	ranges := Ranges{id: {From: 0, To: 100}}
-	found, _, err := w.client.Sample(t.Context(), ranges, 16)
+	found, _, err := w.client.Sample(t.Context(), ranges, 4<<20)
 	want := checkpoint.Range{From: 100 - int64(len(found["a"])), To: 100}
 	if err != nil || want.From == 0 || ranges[id] != want {
 		t.Errorf("a sample of %d records has the range %v: %v", len(found["a"]), ranges[id], err)
@@ -72,7 +72,7 @@ func TestSmallTailHasEveryPartition(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	tail := w.client.SmallTail(t.Context(), "a", 1, bytes)
+	tail := w.client.SmallTails(t.Context(), []string{"a"}, 1, bytes)["a"]
 	if last, size := tail.Last(1), records.TotalSize(tail.Records); len(last) != partitions || size > 3*bytes {
 		t.Errorf("the sample has the last record of %d partitions, and %d bytes", len(last), size)
 	}

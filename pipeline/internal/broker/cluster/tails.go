@@ -39,16 +39,11 @@ const TailLeast = 16
 // Tails reads the last records of several topics, with one client: about n of each topic, in equal
 // parts from its partitions, or fewer if they are large (sample.go). The error of one topic is not that of the others.
 func (c *Client) Tails(ctx context.Context, topics []string, n int64) map[string]*Tail {
-	return c.tails(ctx, topics, n, 1)
+	return c.SmallTails(ctx, topics, n, memory.LargestShare)
 }
 
-// SmallTail is Tails for one topic, with a share of about the given number of bytes.
-func (c *Client) SmallTail(ctx context.Context, topic string, n, bytes int64) *Tail {
-	return c.tails(ctx, []string{topic}, n, max(memory.ReadBudget.Share()/bytes, 1))[topic]
-}
-
-// tails is Tails for one of several parts of a sample.
-func (c *Client) tails(ctx context.Context, topics []string, n, parts int64) map[string]*Tail {
+// SmallTails is Tails with a share of at most some bytes.
+func (c *Client) SmallTails(ctx context.Context, topics []string, n, mostBytes int64) map[string]*Tail {
 	tails := map[string]*Tail{}
 	for _, topic := range topics {
 		tails[topic] = &Tail{Bounds: map[stream.Partition]checkpoint.Bounds{}}
@@ -61,10 +56,11 @@ func (c *Client) tails(ctx context.Context, topics []string, n, parts int64) map
 	var failed map[string]error
 	if err == nil {
 		few := func(topic string) int64 { return max(TailLeast, ceilDiv(n, int64(len(tails[topic].Bounds)))) }
-		found, failed, err = c.Sample(ctx, LastOf(bounds, few), parts)
+		found, failed, err = c.Sample(ctx, LastOf(bounds, few), mostBytes)
 	}
 	if err != nil && len(topics) > 1 && ctx.Err() == nil {
-		Each(topics, func(topic string) { *tails[topic] = *c.tails(ctx, []string{topic}, n, int64(len(topics)))[topic] })
+		part := min(mostBytes, memory.ReadBudget.Share()) / int64(len(topics))
+		Each(topics, func(topic string) { *tails[topic] = *c.SmallTails(ctx, []string{topic}, n, part)[topic] })
 		return tails
 	}
 	for topic, t := range tails {

@@ -65,7 +65,7 @@ func Read(ctx context.Context, c *cluster.Client, registries Registries, topic s
 			"them. Set its min.compaction.lag.ms, or use a topic with cleanup.policy=delete, which is the only way on "+
 			"services that do not offer this setting, such as MSK Serverless", topic, settings.Value[cluster.CleanupPolicy])
 	}
-	tail := c.SmallTail(ctx, topic, sampleRecords, sampleBytes)
+	tail := c.SmallTails(ctx, []string{topic}, sampleRecords, sampleBytes)[topic]
 	if tail.Err != nil {
 		return nil, tail.Err
 	}

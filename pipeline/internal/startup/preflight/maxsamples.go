@@ -169,8 +169,8 @@ func (c *check) findDailyRates(ctx context.Context, histories map[stream.Partiti
 
 // probe reads earlier records, until the histories show where a window begins, or that it fits in max_samples.
 func (c *check) probe(ctx context.Context, usable Topics, histories map[stream.Partition]*history, length time.Duration) {
-	const rounds = 8 // These narrow a billion offsets down to within a tenth.
-	const parts = 2  // A round gets half of a sample's memory.
+	const rounds = 8           // These narrow a billion offsets down to within a tenth.
+	const mostBytes = 32 << 20 // of a round
 	for range rounds {
 		var atMost float64
 		ranges := cluster.Ranges{}
@@ -184,7 +184,7 @@ func (c *check) probe(ctx context.Context, usable Topics, histories map[stream.P
 			return
 		}
 		asked := maps.Clone(ranges)
-		read, _, _ := c.cluster.Sample(ctx, ranges, parts)
+		read, _, _ := c.cluster.Sample(ctx, ranges, mostBytes)
 		found := c.densities(ctx, usable, func(topic string) []*kgo.Record { return read[topic] })
 		if len(found) == 0 {
 			return

@@ -1,48 +1,46 @@
 package supervisor_test
 
 import (
-	"strconv"
-	"sync/atomic"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
+	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
+	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// lastLetter has the number at the start of the last dead letter that a worker has tried to write.
-type lastLetter struct{ atomic.Int64 }
-
-func (l *lastLetter) OnProduceRecordBuffered(r *kgo.Record) {
-	if r.Topic == "p-dead-letter" {
-		n, _ := strconv.Atoi(string(r.Value[:len(r.Value)-1]))
-		l.Store(int64(n))
-	}
-}
-
 func TestBacklogOfBadRecordsWaitsForItsDeadLetters(t *testing.T) {
 	world.InVirtualTime(t, func(t *testing.T) {
-		const count = 30_000
+		const count = 20_000
 		w := newTroubled(t)
-		var bad []string
-		for i := range count {
-			bad = append(bad, strconv.Itoa(i+1)+"{")
-		}
-		w.PutTexts("t-bad", 0, w.start, bad...)
+		w.PutTexts("t-bad", 0, w.start, slices.Repeat([]string{"{"}, count)...)
 		fault := w.Fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Topic: "p-dead-letter", Err: kerr.TopicAuthorizationFailed, Count: -1})
-		var last lastLetter
-		p := program.LaunchSpec(w.World, troubledSpec("", countPerMinute), kgo.WithHooks(&last))
+		plan := testkit.Parsed(t, troubledSpec("", countPerMinute))
+		planner.Open(plan).MaxResults = 4000 // A thousand dead letters make a commit urgent.
+		p := program.Launch(w.World, func(c *kafka.Config) { c.Registries = nil }, plan)
 		defer p.Stop()
+		offsets := func() (applied, committed int64) {
+			for _, shard := range p.State("p").Worker.Shards {
+				applied += shard.Partitions[0].Applied
+				committed += shard.Partitions[0].Committed
+			}
+			return applied, committed
+		}
 
 		time.Sleep(time.Minute)
-		if n := last.Load(); n == 0 || n > count/2 {
-			t.Errorf("the worker holds %d dead letters while they are refused", n)
+		if applied, committed := offsets(); applied == 0 || applied > count/2 || committed != 0 {
+			t.Errorf("the worker has read %d bad records and committed %d, while their dead letters are refused", applied, committed)
 		}
 		fault.Remove()
-		w.Await("the last dead letter is written", func() bool { return last.Load() == count })
+		w.Await("all dead letters are committed", func() bool {
+			_, committed := offsets()
+			return committed == count
+		})
 	})
 }
