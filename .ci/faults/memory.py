@@ -19,7 +19,7 @@ from typing import NamedTuple
 import harness
 from harness import AGGRUN, BROKERS, WORK, Object, expect
 from processes import Process
-from workers import await_read, stage, watch
+from workers import await_read, lags, stage, watch
 
 LIMIT = 1 << 30
 HOUR = 1_767_225_600_000  # in ms; all records lie in the hour that begins then
@@ -109,7 +109,7 @@ def other_commands(topic: str, spec: Path, *mode: str) -> None:
     measure(f"{topic}: plan", "plan", "-f", spec, codes=(0, 1), prints="Plan: ")
     measure(f"{topic}: backfill", "backfill", "-f", spec, *RANGE, *mode, prints=r"3/3 computing windows.* of=[1-9]")
     measure(f"{topic}: audit", "audit", "-f", spec, *RANGE, codes=(0, 2), prints="The audit")
-    measure(f"{topic}: explain", "explain", "-f", spec, "--at", "2026-01-01T00:30:00Z", "--only", first, codes=(0, 2))
+    measure(f"{topic}: explain", "explain", "-f", spec, "--at", "2026-01-01T00:30:00Z", "--only", first, codes=(0, 2), prints="recomputed +published")
     measure(f"{topic}: init", "init", topic, codes=(0, 1), prints="pipelines|cannot be read")
     measure(f"{topic}: tail", "tail", topic, "-n", "200", codes=(0, 1), prints=r"(?i)\bv\b|smaller -n")
 
@@ -142,10 +142,10 @@ def time_results(topic: str, sink: str, delays: dict[float, float], stop: thread
 
 
 def neighbour(topic: str, _scale: int, compresses: bool) -> None:
-    """A live pipeline writes a window each second, while eleven others catch up, keep up, or are blocked by their sinks."""
+    """A live pipeline writes a window each second, while eleven others are idle, catch up, or are blocked by their sinks."""
     live, sink, others = f"{topic}-live", f"{topic}-sink", [f"{topic}-{i}" for i in range(11)]
     harness.create_topics([live, sink, *others], 1, harness.FOR_EVER)
-    fill(topic, 4, wide(90_000, compresses), compresses)
+    harness.create_topics([topic], 4, harness.FOR_EVER)
     sources = {sink: (live, "1s")} | dict.fromkeys(others, (topic, "10s"))
     plain = {name: stage(source, name, window, operations=["mean"]) for name, (source, window) in sources.items()}
     spec = harness.write_spec(topic, {name: harness.short_wait(pipeline) for name, pipeline in plain.items()})
@@ -161,6 +161,8 @@ def neighbour(topic: str, _scale: int, compresses: bool) -> None:
         return max(delay for end, delay in delays.copy().items() if began <= end <= ended)
 
     def catch_up() -> None:
+        fill(topic, 4, wide(90_000, compresses), compresses)
+        expect(all(sum(lags(name, topic).values()) > 0 for name in others), "the pipelines have kept up with their backlog")
         for name in others:
             await_read(name, topic)
 
@@ -177,7 +179,7 @@ def neighbour(topic: str, _scale: int, compresses: bool) -> None:
         stack.callback(timer.join)
         stack.callback(stop.set)
         harness.until("the first live result", lambda: delays)
-        behind, usual, blocked = map(worst_delay, (catch_up, lambda: None, block))
+        usual, behind, blocked = map(worst_delay, (lambda: None, catch_up, block))
     told = f"{topic}: results come after {usual:.1f} s, {behind:.1f} s beside a backlog, and {blocked:.1f} s beside blocked pipelines"
     expect(max(behind, blocked) < usual + 5, told)
     print("ok ", told, flush=True)
@@ -192,7 +194,8 @@ def large(topic: str, scale: int, compresses: bool) -> None:
         fill(name, 1, padded(count * scale, size, compresses), compresses)
         edited = spec_of(name, where="v == 3")
         # With more than 1,000 unusable records at the end, the edited spec rightly refuses to take over.
-        measure(f"{name}: run", "run", "-f", edited, "--until-end", "--memory-limit", "1GiB", codes=(0,) if scale == 1 else (0, 1))
+        code, prints = (1, "does not take over") if size > 1 << 20 and count * scale > 1000 else (0, "aggregated")
+        measure(f"{name}: run", "run", "-f", edited, "--until-end", "--memory-limit", "1GiB", codes=(code,), prints=prints)
         other_commands(name, edited, "--sink", f"{name}-trial")
         harness.delete_topics({name})
 
@@ -209,7 +212,7 @@ def start(topic: str, scale: int, compresses: bool) -> None:
     """The checks of a start read the last records of 64 partitions, which have 900 kB each."""
     fill(topic, 64 * scale, padded(17 * 64 * scale, 900_000, compresses), compresses)
     cost = run(f"{topic}: run", spec_of(topic), "--start", "latest")
-    expect(cost.idle < 10, f"the start has waited for {cost.idle:.0f} s")
+    expect(cost.idle < 10 * scale, f"the start has waited for {cost.idle:.0f} s")
     other_commands(topic, spec_of(topic), "--sink", f"{topic}-trial")
 
 

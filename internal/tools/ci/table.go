@@ -79,9 +79,9 @@ var onKafka = []check{
 		full:  `trial costs --old "${OLD:-}" --only "${ONLY:-*}" --runs "${N:-5}"`,
 	},
 	{
-		name: "memory", doc: "every command stays within 1 GiB on backlogs, large records and bad records; SCALE=10 takes ten times as many, and CHECKS=crowd one part", pace: alone, kafka: oneBroker, needs: forPython, part: "measurements",
+		name: "memory", doc: "every command stays within 1 GiB on backlogs, large records and bad records, and a backlog hardly delays a live pipeline; SCALE=10 takes ten times as many, and CHECKS=crowd one part", pace: alone, kafka: oneBroker, needs: forPython, part: "measurements",
 		full:     `python .ci/faults/memory.py --scale "${SCALE:-1}" ${CHECKS:-}`,
-		onlyFull: "it writes and reads several GB; the tests of broker/memory, broker/cluster and the engine check each limit",
+		onlyFull: "it writes and reads several GB; the tests of broker/memory, broker/cluster, the engine and the worker check each limit",
 	},
 	{
 		name: "mirror", doc: "a worker of a real MirrorMaker 2 is killed, between two clusters", pace: alone, needs: forPython, part: "programs",

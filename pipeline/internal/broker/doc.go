@@ -8,6 +8,6 @@
 //   - retry says for each error of a broker or registry whether to retry, wait or stop.
 //   - batchbuffers decompresses fetched batches into memory that is used again.
 //   - batchsnappy compresses batches of results.
-//   - memory stops the largest pipeline before the process runs out of memory.
+//   - memory has the budget for the bytes that are read, and stops the largest pipeline before the process runs out of memory.
 //   - guard keeps a panic in one pipeline from ending the others.
 package broker

@@ -16,6 +16,7 @@ import (
 //
 // Once the sample has its share, a partition is cut short if it would get more than an equal part of it. That partition
 // is then read again from its end, by as many offsets as have fitted, because checks care most about the newest records.
+// The first record of a partition is taken up to twice the share, so a sample has three shares at the very most.
 
 // sample collects copies of the records in some ranges.
 type sample struct {

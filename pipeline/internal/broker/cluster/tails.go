@@ -42,7 +42,7 @@ func (c *Client) Tails(ctx context.Context, topics []string, n int64) map[string
 	return c.SmallTails(ctx, topics, n, memory.LargestShare)
 }
 
-// SmallTails is Tails with a share of at most some bytes.
+// SmallTails is Tails with the given bytes in place of a larger share of the read budget.
 func (c *Client) SmallTails(ctx context.Context, topics []string, n, mostBytes int64) map[string]*Tail {
 	tails := map[string]*Tail{}
 	for _, topic := range topics {

@@ -278,3 +278,21 @@ func TestDry(t *testing.T) {
 		}
 	}
 }
+
+// A rollup has its own max_groups, so it can refuse records that the first size accepts.
+func TestDeadLettersOfARollupHoldUpTheirPartition(t *testing.T) {
+	shards := make([]*shard, 2)
+	for i := range shards {
+		shards[i] = newShard(newCommon(planner.Open(testkit.Compiled(t, nil)), nil), "s", "s")
+		shards[i].partitions = []*partition{{}}
+	}
+	first, rollup := shards[0], shards[1]
+	first.otherSizes = []*shard{rollup}
+	first.letterLimit.Bytes = 100
+	for bytes, want := range map[int64]bool{100: false, 101: true} {
+		rollup.partitions[0].uncommitted.letterBytes = bytes
+		if got := first.hoardsLetters(first.partitions[0]); got != want {
+			t.Errorf("with %d bytes, got %t", bytes, got)
+		}
+	}
+}

@@ -44,3 +44,21 @@ func TestLongBacklog(t *testing.T) {
 		}
 	}
 }
+
+func TestBacklogClosesWindowsOnlyAfterUnknownRecords(t *testing.T) {
+	backlog := NewBacklog(0, stream.None, Mark{Offset: 4, Progress: Busy(40)})
+	backlog.Add(0, 5)
+	backlog.AddUnknown(1)
+	backlog.Add(2, 20)
+	backlog.Add(3, 30)
+	var track Track
+	for _, mark := range backlog.Marks() {
+		track.Add(mark)
+	}
+	for offset, want := range []int64{stream.None, stream.None, 20, 30, 40} {
+		track.Advance(int64(offset))
+		if got := track.Progress(int64(offset)).Reached; got != want {
+			t.Errorf("the watermark at offset %d is %d, want %d", offset, got, want)
+		}
+	}
+}

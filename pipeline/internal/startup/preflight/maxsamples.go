@@ -43,7 +43,7 @@ func (c *check) warnOfTooManySamples(ctx context.Context, usable Topics) {
 	for i, size := range c.plan.Sizes() {
 		w := size.Spec.Window
 		length := sum(w.Longest(), w.LeastGrace())
-		c.probe(ctx, usable, histories, length)
+		gaveUp := c.probe(ctx, usable, histories, length)
 		byTopic := map[string]int64{}
 		var values int64
 		pane := cmp.Or(w.Advance, w.Longest())
@@ -78,12 +78,16 @@ func (c *check) warnOfTooManySamples(ctx context.Context, usable Topics) {
 			name, words.Plural(values, "sample"), strings.Join(names, " and "), words.Number(most), words.Number(megabytesOf(8*values)),
 			planner.LargestTopics(byTopic), remedies, finding.TooManySamples)
 		f = f.Keyed(name, names, most).With("values", fmt.Sprint(values), "max_samples", most)
-		if certain > most {
+		if certain > most && !gaveUp {
 			c.warn(path, f)
 			continue
 		}
 		f.Severity = finding.Note
-		f.Message = "Some of the topics seem to pause, to slow down or to have ended, so the following may never happen. " + f.Message
+		doubt := "Some of the topics seem to pause, to slow down or to have ended"
+		if gaveUp {
+			doubt = "Only a part of the records that show the rate could be read"
+		}
+		f.Message = doubt + ", so the following may never happen. " + f.Message
 		c.find(path, f)
 	}
 }
@@ -168,7 +172,7 @@ func (c *check) findDailyRates(ctx context.Context, histories map[stream.Partiti
 }
 
 // probe reads earlier records, until the histories show where a window begins, or that it fits in max_samples.
-func (c *check) probe(ctx context.Context, usable Topics, histories map[stream.Partition]*history, length time.Duration) {
+func (c *check) probe(ctx context.Context, usable Topics, histories map[stream.Partition]*history, length time.Duration) (gaveUp bool) {
 	const rounds = 8           // These narrow a billion offsets down to within a tenth.
 	const mostBytes = 32 << 20 // of a round
 	for range rounds {
@@ -181,19 +185,20 @@ func (c *check) probe(ctx context.Context, usable Topics, histories map[stream.P
 			}
 		}
 		if atMost <= float64(c.plan.Spec.MaxSamples) {
-			return
+			return false
 		}
 		asked := maps.Clone(ranges)
 		read, _, _ := c.cluster.Sample(ctx, ranges, mostBytes)
 		found := c.densities(ctx, usable, func(topic string) []*kgo.Record { return read[topic] })
 		if len(found) == 0 {
-			return
+			return false
 		}
 		for id, d := range found {
 			histories[id].addProbe(d, ranges[id], length)
 		}
 		if !maps.Equal(ranges, asked) {
-			return // The records are so large that further rounds would delay the start.
+			return true // The records are so large that further rounds would delay the start.
 		}
 	}
+	return false
 }

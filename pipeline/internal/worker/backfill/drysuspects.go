@@ -75,7 +75,7 @@ func collectDoubts(listed *listedRecords, ids *seenIDs, w *engine.Worker) Doubts
 	return doubts
 }
 
-// seenIDs remembers in which partition each id has counted last. Earlier events with that id are kept under keyOfEvent.
+// seenIDs remembers where each id has counted in each period of the length of within, since a later event may use it again.
 type seenIDs struct {
 	layout   *layout
 	byHash   map[uint64]seenID // The hash covers the topic too.
@@ -103,29 +103,25 @@ func (s *seenIDs) observe(from stream.Partition, offset int64, idHash uint64, ev
 		return
 	}
 	idHash ^= maphash.String(idSeed, from.Topic)
-	key := keyOfEvent(idHash, eventTime)
-	if _, isKept := s.byHash[key]; !isKept {
-		key = idHash
-	}
-	other, isKnown := s.byHash[key]
-	distance := max(eventTime-other.eventTime, other.eventTime-eventTime)
-	isInOtherPartition := other.partition != from.ID && distance <= windows.plan.UniqueOf(from.Topic).Within
-	wasForgotten := distance == 0 && other.offset != uint32(offset)
-	if isKnown && (isInOtherPartition || wasForgotten) {
-		s.strayCopies.add(windows, shard, recordPlace{from, offset}, eventTime)
-		if other.eventTime != eventTime { // Either may be the copy.
-			s.strayCopies.add(windows, shard, recordPlace{from, offset}, other.eventTime)
+	within := windows.plan.UniqueOf(from.Topic).Within
+	period := eventTime / max(within, 1)
+	for near := period - 1; near <= period+1; near++ {
+		other, isKnown := s.byHash[keyInPeriod(idHash, near)]
+		distance := max(eventTime-other.eventTime, other.eventTime-eventTime)
+		isInOtherPartition := other.partition != from.ID && distance <= within
+		wasForgotten := distance == 0 && other.offset != uint32(offset)
+		if isKnown && (isInOtherPartition || wasForgotten) {
+			s.strayCopies.add(windows, shard, recordPlace{from, offset}, eventTime)
+			if other.eventTime != eventTime { // Either may be the copy.
+				s.strayCopies.add(windows, shard, recordPlace{from, offset}, other.eventTime)
+			}
 		}
 	}
-	if isKnown && distance != 0 { // The id is used again, but the other event may still get a retry.
-		s.remember(keyOfEvent(idHash, other.eventTime), other)
-	}
-	s.remember(key, seenID{eventTime: eventTime, partition: from.ID, offset: uint32(offset)})
+	s.remember(keyInPeriod(idHash, period), seenID{eventTime: eventTime, partition: from.ID, offset: uint32(offset)})
 }
 
-func keyOfEvent(idHash uint64, eventTime int64) uint64 {
-	return idHash ^ maphash.Comparable(idSeed, eventTime)
-}
+// keyInPeriod needs no further mixing, because the hashes of ids are spread evenly.
+func keyInPeriod(idHash uint64, period int64) uint64 { return idHash + uint64(period) }
 
 func (s *seenIDs) remember(key uint64, seen seenID) {
 	limit := s.layout.windows.plan.MaxSamples / unique.Values // A deduplicator has the same one.

@@ -50,6 +50,16 @@ func TestDryRunFindsStrayCopies(t *testing.T) {
 			w.want("UncheckedAdvice", doubts.UncheckedAdvice, "")
 		})
 	}
+	dryCase(t, "of an id that is used again", 2, func(w dryWorld) {
+		w.put(0, "a", 0.5)
+		w.put(1, "a", 0.6)
+		for partition := range int32(2) { // Whichever partition is read first, its last use of the id is a later one.
+			w.put(partition, "a", 2.5+2*float64(partition))
+			w.put(partition, fmt.Sprint("last", partition), 5.5)
+		}
+		w.runLive(hourlySums(byID))
+		w.want("has stray copies", w.dry(hourlySums(byID), 0, 5).Doubts().StrayCopies.Records > 0, true)
+	})
 	dryCase(t, "the rows of a record share its id", 1, func(w dryWorld) {
 		text := hourlySums(sourceWith("unique: $partition"))
 		w.putText(0, 0.5, `{"id":"a","x":1}`+"\n"+`{"id":"b","x":1}`)

@@ -63,7 +63,9 @@ func (m *Membership) CommitGradually(c *engine.Commit, compute func(n int)) (com
 	if m.assignmentChangedSince(c) {
 		return false, nil // The commit would be refused at its end. The next poll tells the worker what has changed.
 	}
-	defer func() { m.lettersRefused = !committed && len(c.DeadLetters) > 0 }()
+	if len(c.DeadLetters) > 0 {
+		defer func() { m.lettersRefused = !committed }()
+	}
 	m.Watch.Works(status.Committing)
 	resultsAndUpdates := c.Results
 	if len(c.Updates) > 0 {

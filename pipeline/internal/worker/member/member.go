@@ -88,7 +88,7 @@ type Membership struct {
 	// Only the worker's goroutine uses the following fields.
 
 	readers              []*reader
-	lettersRefused       bool                             // the last commit had dead letters and has failed, and no poll has followed yet
+	lettersRefused       bool                             // the last commit with dead letters has failed, and no poll has followed yet
 	furtherReaders       int64                            // its part of the process's count (crowd.go)
 	startOffsets         map[stream.Partition]startOffset // of each partition that the group has assigned to us
 	assignments          map[stream.Partition]assignment  // those of them that a reader was told to read

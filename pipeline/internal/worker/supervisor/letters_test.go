@@ -19,7 +19,6 @@ func TestBacklogOfBadRecordsWaitsForItsDeadLetters(t *testing.T) {
 	world.InVirtualTime(t, func(t *testing.T) {
 		const count = 20_000
 		w := newTroubled(t)
-		w.PutTexts("t-bad", 0, w.start, slices.Repeat([]string{"{"}, count)...)
 		fault := w.Fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Topic: "p-dead-letter", Err: kerr.TopicAuthorizationFailed, Count: -1})
 		plan := testkit.Parsed(t, troubledSpec("", countPerMinute))
 		planner.Open(plan).MaxResults = 4000 // A thousand dead letters make a commit urgent.
@@ -33,7 +32,10 @@ func TestBacklogOfBadRecordsWaitsForItsDeadLetters(t *testing.T) {
 			return applied, committed
 		}
 
-		time.Sleep(time.Minute)
+		for range 10 {
+			w.PutTexts("t-bad", 0, w.start, slices.Repeat([]string{"{"}, count/10)...)
+			time.Sleep(10 * time.Second)
+		}
 		if applied, committed := offsets(); applied == 0 || applied > count/2 || committed != 0 {
 			t.Errorf("the worker has read %d bad records and committed %d, while their dead letters are refused", applied, committed)
 		}
