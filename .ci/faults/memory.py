@@ -103,15 +103,17 @@ def spec_of(topic: str, count: int = 1, where: str = "v >= 0") -> Path:
     return harness.write_spec(topic, {name: pipeline | {"sink": {"topic": name, "format": "json", "config": harness.FOR_EVER}} for name in names})
 
 
-def other_commands(topic: str, spec: Path, *mode: str) -> None:
+def other_commands(topic: str, spec: Path, *mode: str) -> list[Cost]:
     """`mode` is that of the backfill. The exit codes 1 and 2 are for what these commands find in the records."""
     first = min(json.loads(spec.read_text())["pipelines"])
-    measure(f"{topic}: plan", "plan", "-f", spec, codes=(0, 1), prints="Plan: ")
-    measure(f"{topic}: backfill", "backfill", "-f", spec, *RANGE, *mode, prints=r"3/3 computing windows.* of=[1-9]")
-    measure(f"{topic}: audit", "audit", "-f", spec, *RANGE, codes=(0, 2), prints="The audit")
-    measure(f"{topic}: explain", "explain", "-f", spec, "--at", "2026-01-01T00:30:00Z", "--only", first, codes=(0, 2), prints="recomputed +published")
-    measure(f"{topic}: init", "init", topic, codes=(0, 1), prints="pipelines|cannot be read")
-    measure(f"{topic}: tail", "tail", topic, "-n", "200", codes=(0, 1), prints=r"(?i)\bv\b|smaller -n")
+    return [
+        measure(f"{topic}: plan", "plan", "-f", spec, codes=(0, 1), prints="Plan: "),
+        measure(f"{topic}: backfill", "backfill", "-f", spec, *RANGE, *mode, prints=r"3/3 computing windows.* of=[1-9]"),
+        measure(f"{topic}: audit", "audit", "-f", spec, *RANGE, codes=(0, 2), prints="The audit"),
+        measure(f"{topic}: explain", "explain", "-f", spec, "--at", "2026-01-01T00:30:00Z", "--only", first, codes=(0, 2), prints="recomputed +published"),
+        measure(f"{topic}: init", "init", topic, codes=(0, 1), prints="pipelines|cannot be read"),
+        measure(f"{topic}: tail", "tail", topic, "-n", "200", codes=(0, 1), prints=r"(?i)\bv\b|smaller -n"),
+    ]
 
 
 def crowd(topic: str, scale: int, compresses: bool) -> None:
@@ -211,9 +213,11 @@ def bad(topic: str, scale: int, compresses: bool) -> None:
 def start(topic: str, scale: int, compresses: bool) -> None:
     """The checks of a start read the last records of 64 partitions, which have 900 kB each."""
     fill(topic, 64 * scale, padded(17 * 64 * scale, 900_000, compresses), compresses)
-    cost = run(f"{topic}: run", spec_of(topic), "--start", "latest")
-    expect(cost.idle < 10 * scale, f"the start has waited for {cost.idle:.0f} s")
-    other_commands(topic, spec_of(topic), "--sink", f"{topic}-trial")
+    started = run(f"{topic}: run", spec_of(topic), "--start", "latest")
+    expect(started.idle < 10 * scale, f"the start has waited for {started.idle:.0f} s")
+    # Some of the other commands also wait for the broker to send the whole topic twice. Release 0.9.0 waits for over 80 s.
+    idle = max(cost.idle for cost in other_commands(topic, spec_of(topic), "--sink", f"{topic}-trial"))
+    expect(idle < 40 * scale, f"a command has waited for {idle:.0f} s")
 
 
 def main() -> None:
