@@ -16,16 +16,15 @@ var ofTests = []check{
 		full:  `go run ./internal/tools/testmemory "$GO" test ./...`,
 	},
 	{
-		name: "test-long", doc: "every random case and every slow test; small: fewer random cases, and only the tests that no other check runs in full", pace: alone, ownParts: 1,
-		small: `AGGRUN_TEST_CAPPED=1 go run ./internal/tools/longtests -skip '` + playedElsewhere + `|` + ofExhaustiveMode + `'`,
+		name: "test-long", doc: "every random case and every slow test; small: fewer random cases, and a third of the tests that no other check runs in full, chosen by the commit", pace: alone, ownParts: 1,
+		small: `AGGRUN_TEST_CAPPED=1 go run ./internal/tools/longtests -part "$(sample 3)" -skip '` + playedElsewhere + `|` + ofExhaustiveMode + `'`,
 		full:  `AGGRUN_TEST_LONG=1 go test -timeout "$TIMEOUT" ./...`,
 	},
 	{
-		name: "race", doc: "the race detector on the packages that have goroutines; small: the quick tests of those in a worker, and of the large suites only a sixth", pace: alone, ownParts: 1,
-		small: `AGGRUN_TEST_PART=$(sample 6) ` + quickRace + ` -timeout 20m ` + inWorker + `
-			AGGRUN_TEST_LONG=1 ` + quickRace + ` -run 'TestEndToEnd(Workers|Reload|Listen)$' ./cmd/aggrun`,
+		name: "race", doc: "the race detector on the packages that have goroutines", pace: alone, ownParts: 1,
 		// One package at a time: each runs eight tests at once, and the detector slows them so much that requests time out.
-		full: `AGGRUN_TEST_LONG=1 go test -race -p 1 -timeout "$TIMEOUT" ` + inWorker + ` ` + otherGoroutines,
+		full:     `AGGRUN_TEST_LONG=1 go test -race -p 1 -timeout "$TIMEOUT" ` + withGoroutines,
+		onlyFull: "it compiles everything a second time, for which the checks of a commit have no time left",
 	},
 	{
 		name: "faults", doc: "N seeds of the real client on an embedded broker that fails", pace: alone, ownParts: 1,

@@ -1,6 +1,7 @@
 // Command longtests runs, at full size, only those tests that do more at full size than under a plain `go test ./...`.
 // Together the two commands cover the full-size suite without running the other tests twice. Run it in the root of the
 // module. With -n, it lists the tests instead of running them. With -skip, it leaves out those that another check runs.
+// With -part, it takes only a part of the rest.
 //
 // The command finds these tests by reading the source. A test depends on its size if it uses package testsize, directly
 // or through other declarations in the test files of its package. It also does if its name appears as a string in those
@@ -29,9 +30,13 @@ func main() {
 	dry := flag.Bool("n", false, "print the tests, and run none")
 	skip := regexp.MustCompile(`^$`)
 	flag.TextVar(skip, "skip", skip, "leave out the tests whose IMPORTPATH.NAME matches `REGEXP`")
+	part := flag.String("part", "1/1", "run only the `PART` of the tests, such as 2/3 for the second of three")
 	flag.Parse()
 	packages, tests, err := find(skip)
 	if err != nil {
+		log.Fatal(err)
+	}
+	if tests, err = partOf(tests, *part); err != nil {
 		log.Fatal(err)
 	}
 	if *dry {
@@ -43,6 +48,18 @@ func main() {
 	if err := test.Run(); err != nil {
 		log.Fatal(err)
 	}
+}
+
+// partOf returns the tests that are in a part such as 2/3.
+func partOf(tests []string, part string) (inside []string, err error) {
+	var nth, parts int
+	if _, err := fmt.Sscanf(part, "%d/%d", &nth, &parts); err != nil || nth < 1 || nth > parts {
+		return nil, fmt.Errorf("-part is %q, but expected a part such as 2/3", part)
+	}
+	for i := nth - 1; i < len(tests); i += parts {
+		inside = append(inside, tests[i])
+	}
+	return inside, nil
 }
 
 // find returns the tests of the module that depend on their size, and their packages. It leaves out those that skip

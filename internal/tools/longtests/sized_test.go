@@ -31,3 +31,14 @@ func TestSizedTests(t *testing.T) {
 	f(`func TestMain() { testsize.Long() }`, "TestOther")
 	f(`func init() { testsize.Long() }`, "TestOther")
 }
+
+func TestEachTestIsInOnePart(t *testing.T) {
+	for part, want := range map[string]string{"1/1": "a b c d", "1/3": "a d", "2/3": "b", "3/3": "c"} {
+		if got, err := partOf(strings.Fields("a b c d"), part); err != nil || strings.Join(got, " ") != want {
+			t.Errorf("part %q has %q with the error %v, want %q", part, got, err, want)
+		}
+	}
+	if _, err := partOf(nil, "4/3"); err == nil {
+		t.Error("the part 4/3 is accepted")
+	}
+}

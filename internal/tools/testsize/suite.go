@@ -19,7 +19,7 @@ type Suite struct {
 }
 
 // Run runs the tests of the current size, and returns the exit code. A test that is asked
-// for with -run runs at any size. AGGRUN_TEST_PART=2/3 runs only the second of three parts.
+// for with -run runs at any size.
 func (s Suite) Run() int {
 	flag.Parse()
 	if !Long() && os.Getenv("GOGC") == "" {
@@ -36,41 +36,16 @@ func (s Suite) Run() int {
 	return s.M.Run()
 }
 
-// skipOthers leaves out the tests that belong to another size or another part.
+// skipOthers leaves out the tests that belong to another size.
 func (s Suite) skipOthers() error {
 	if err := s.checkNames("."); err != nil {
 		return err
 	}
-	all, err := testsIn(".")
-	if err != nil {
-		return err
+	if Long() {
+		return nil
 	}
-	skipped, err := outsidePart(all, os.Getenv("AGGRUN_TEST_PART"))
-	if err != nil {
-		return err
-	}
-	if !Long() {
-		fmt.Printf("%d tests belong only to the full size: make test-long runs them\n", len(s.LongOnly))
-		skipped = append(skipped, s.LongOnly...)
-	}
-	return flag.Set("test.skip", "^("+strings.Join(skipped, "|")+")$")
-}
-
-// outsidePart returns the tests that are not in a part such as 2/3. All are in the part "".
-func outsidePart(tests []string, part string) (outside []string, err error) {
-	if part == "" {
-		return nil, nil
-	}
-	var nth, parts int
-	if _, err := fmt.Sscanf(part, "%d/%d", &nth, &parts); err != nil || nth < 1 || nth > parts {
-		return nil, fmt.Errorf("AGGRUN_TEST_PART is %q, but expected a part such as 2/3", part)
-	}
-	for i, name := range tests {
-		if i%parts != nth-1 {
-			outside = append(outside, name)
-		}
-	}
-	return outside, nil
+	fmt.Printf("%d tests belong only to the full size: make test-long runs them\n", len(s.LongOnly))
+	return flag.Set("test.skip", "^("+strings.Join(s.LongOnly, "|")+")$")
 }
 
 // checkNames finds a name that no test in a folder has, as after a test was renamed.
