@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/embedded/testcluster"
+	"github.com/aggrun/aggrun/pipeline/records"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -261,5 +262,9 @@ func TestViewOfBackfill(t *testing.T) {
 	}
 	if want := []string{"old", "old", "right", "missing", "last"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
+	}
+	const values, headers = 22, 5*len("aggrun-window-end"+"2000") + 4*len("aggrun-backfill"+"1/1")
+	if size, want := records.TotalSize(w.kept), int64(values+headers)+5*records.Overhead; size != want {
+		t.Errorf("the view keeps %d bytes, want %d", size, want)
 	}
 }

@@ -22,34 +22,42 @@ import (
 type sample struct {
 	claim      *memory.Claim
 	mostBytes  int64
-	partitions map[stream.Partition]*sampled
+	partitions map[stream.Partition]*partitionSample
 	hasRecords map[string]bool // by topic
 }
 
-// sampled is what a sample has of one partition.
-type sampled struct {
+// partitionSample is what a sample has of one partition.
+type partitionSample struct {
 	records []*kgo.Record
 	bytes   int64
 }
 
-// Sample returns the committed records of some ranges by topic, or as many of the last ones as fit. Those of a partition
+// Sampled is the result of Sample.
+type Sampled struct {
+	Records map[string][]*kgo.Record // by topic
+	Failed  map[string]error         // as in Read
+	IsCut   bool                     // some records have not fitted
+}
+
+// Sample returns the committed records of some ranges, or as many of the last ones as fit. Those of a partition
 // follow each other without a gap, and each topic gets at least one. If a range is cut short, it is narrowed to the
-// records that are returned. mostBytes takes the place of the share if it is less. failed is as in Read.
-func (c *Client) Sample(ctx context.Context, ranges Ranges, mostBytes int64) (byTopic map[string][]*kgo.Record, failed map[string]error, err error) {
-	s := sample{claim: memory.ReadBudget.Claim(), mostBytes: mostBytes, partitions: map[stream.Partition]*sampled{}, hasRecords: map[string]bool{}}
+// records that are returned. mostBytes takes the place of the share if it is less.
+func (c *Client) Sample(ctx context.Context, ranges Ranges, mostBytes int64) (found Sampled, err error) {
+	s := sample{claim: memory.ReadBudget.Claim(), mostBytes: mostBytes, partitions: map[stream.Partition]*partitionSample{}, hasRecords: map[string]bool{}}
 	defer s.claim.Release()
 	for id := range ranges {
-		s.partitions[id] = &sampled{}
+		s.partitions[id] = &partitionSample{}
 	}
 
 	unread := maps.Clone(ranges)
 	ends := Ranges{}
-	failed, err = c.Read(ctx, tailLimit, unread, func(r *kgo.Record) {
+	found.Failed, err = c.Read(ctx, tailLimit, unread, func(r *kgo.Record) {
 		id := stream.Partition{Topic: r.Topic, ID: r.Partition}
 		if _, isWanted := unread[id]; !isWanted || s.tryAdd(id, r) {
 			return
 		}
 		delete(unread, id)
+		found.IsCut = true
 		if fitted := r.Offset - ranges[id].From; len(s.partitions[id].records) > 0 {
 			const marker = 1 // The last offset may end a transaction.
 			ends[id] = checkpoint.Range{From: max(ranges[id].To-fitted-marker, ranges[id].From), To: ranges[id].To}
@@ -63,11 +71,11 @@ func (c *Client) Sample(ctx context.Context, ranges Ranges, mostBytes int64) (by
 		ranges[id] = checkpoint.Range{From: kept[0].Offset, To: kept[len(kept)-1].Offset + 1}
 	}
 
-	byTopic = map[string][]*kgo.Record{}
+	found.Records = map[string][]*kgo.Record{}
 	for _, id := range slices.SortedFunc(maps.Keys(ranges), stream.Partition.Compare) {
-		byTopic[id.Topic] = append(byTopic[id.Topic], s.partitions[id].records...)
+		found.Records[id.Topic] = append(found.Records[id.Topic], s.partitions[id].records...)
 	}
-	return byTopic, failed, err
+	return found, err
 }
 
 // tryAdd adds a record of a partition, and reports whether there was room for it.
@@ -93,12 +101,12 @@ func (s *sample) tryAdd(id stream.Partition, r *kgo.Record) bool {
 // replacer returns a function that puts newer records in the place of those of their partition. It keeps the last of them
 // that need no more memory, and at least one.
 func (s *sample) replacer() func(*kgo.Record) {
-	room := map[*sampled]int64{}
+	room := map[*partitionSample]int64{}
 	return func(r *kgo.Record) {
 		p := s.partitions[stream.Partition{Topic: r.Topic, ID: r.Partition}]
 		if _, isEmptied := room[p]; !isEmptied {
 			room[p] = p.bytes
-			*p = sampled{}
+			*p = partitionSample{}
 		}
 		kept := records.CloneStart(r)
 		p.records = append(p.records, kept)

@@ -48,10 +48,10 @@ func TestSampleKeepsTheNewestRecordsThatFit(t *testing.T) {
 
 	id := stream.Partition{Topic: "a"}
 	ranges := Ranges{id: {From: 0, To: 100}}
-	found, _, err := w.client.Sample(t.Context(), ranges, 4<<20)
-	want := checkpoint.Range{From: 100 - int64(len(found["a"])), To: 100}
-	if err != nil || want.From == 0 || ranges[id] != want {
-		t.Errorf("a sample of %d records has the range %v: %v", len(found["a"]), ranges[id], err)
+	found, err := w.client.Sample(t.Context(), ranges, 4<<20)
+	want := checkpoint.Range{From: 100 - int64(len(found.Records["a"])), To: 100}
+	if err != nil || want.From == 0 || ranges[id] != want || !found.IsCut {
+		t.Errorf("a sample of %d records has the range %v: %v", len(found.Records["a"]), ranges[id], err)
 	}
 }
 

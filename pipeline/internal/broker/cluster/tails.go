@@ -52,11 +52,10 @@ func (c *Client) SmallTails(ctx context.Context, topics []string, n, mostBytes i
 	for id, b := range bounds {
 		tails[id.Topic].Bounds[id] = b
 	}
-	var found map[string][]*kgo.Record
-	var failed map[string]error
+	var found Sampled
 	if err == nil {
 		few := func(topic string) int64 { return max(TailLeast, ceilDiv(n, int64(len(tails[topic].Bounds)))) }
-		found, failed, err = c.Sample(ctx, LastOf(bounds, few), mostBytes)
+		found, err = c.Sample(ctx, LastOf(bounds, few), mostBytes)
 	}
 	if err != nil && len(topics) > 1 && ctx.Err() == nil {
 		part := min(mostBytes, memory.ReadBudget.Share()) / int64(len(topics))
@@ -64,9 +63,9 @@ func (c *Client) SmallTails(ctx context.Context, topics []string, n, mostBytes i
 		return tails
 	}
 	for topic, t := range tails {
-		t.Records = found[topic]
+		t.Records = found.Records[topic]
 		// A sample can do without a batch that cannot be read. The worker reports it.
-		if t.Err = failed[topic]; t.Err == nil || canStepOver(t.Err) {
+		if t.Err = found.Failed[topic]; t.Err == nil || canStepOver(t.Err) {
 			t.Err = err
 		}
 	}

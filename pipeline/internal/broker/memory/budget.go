@@ -34,8 +34,8 @@ const (
 	forgottenAfter = time.Minute
 	// awaitedFor is for how long a successor counts while nothing arrives for it. Its reader has then probably caught up.
 	awaitedFor = 5 * time.Second
-	// TurnCheck is how often a claim that waits looks whether it is its turn.
-	TurnCheck = 2 * time.Millisecond
+	// turnCheck is how often a claim that waits looks whether it is its turn.
+	turnCheck = 2 * time.Millisecond
 )
 
 // Budget is a number of bytes that claims share. It is safe for concurrent use.
@@ -159,7 +159,7 @@ func (c *Claim) AwaitTurn(ctx context.Context) {
 	b.waiting = append(b.waiting, c)
 	for ctx.Err() == nil && (b.waiting[0] != c || b.isFull()) {
 		b.mu.Unlock()
-		time.Sleep(TurnCheck)
+		time.Sleep(turnCheck)
 		b.mu.Lock()
 	}
 	b.waiting = slices.DeleteFunc(b.waiting, func(other *Claim) bool { return other == c })

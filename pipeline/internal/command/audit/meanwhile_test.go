@@ -189,6 +189,16 @@ func TestRetriesBetweenAnAuditAndItsRepair(t *testing.T) {
 			wantRefusal(s, report)
 			s.wantSum(ofAllDays, "1d")
 		},
+		"among more ids than can be compared": func(s *auditStage) {
+			deployOrders(s, 1, "20h")
+			retryFirstOf(s, 4, 0)
+			s.set("max_samples: 9000") // That is 3,000 ids, which is enough for deduplication, but not for four days.
+			err := s.tryBackfill("--overwrite")
+			if err == nil || !strings.Contains(err.Error(), "more ids than max_samples") {
+				s.T.Errorf("the repair ends with %v, want a refusal that names the limit", err)
+			}
+			s.wantSum(ofAllDays, "1d")
+		},
 		"that unique removes": func(s *auditStage) {
 			deployOrders(s, 2, "9d")
 			addLate(s, 2)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"maps"
 	"strings"
 	"time"
 
@@ -187,17 +186,13 @@ func (c *check) probe(ctx context.Context, usable Topics, histories map[stream.P
 		if atMost <= float64(c.plan.Spec.MaxSamples) {
 			return false
 		}
-		asked := maps.Clone(ranges)
-		read, _, _ := c.cluster.Sample(ctx, ranges, mostBytes)
-		found := c.densities(ctx, usable, func(topic string) []*kgo.Record { return read[topic] })
-		if len(found) == 0 {
-			return false
-		}
+		read, _ := c.cluster.Sample(ctx, ranges, mostBytes)
+		found := c.densities(ctx, usable, func(topic string) []*kgo.Record { return read.Records[topic] })
 		for id, d := range found {
 			histories[id].addProbe(d, ranges[id], length)
 		}
-		if !maps.Equal(ranges, asked) {
-			return true // The records are so large that further rounds would delay the start.
+		if read.IsCut || len(found) == 0 {
+			return read.IsCut // Then the records are so large that further rounds would delay the start.
 		}
 	}
 	return false

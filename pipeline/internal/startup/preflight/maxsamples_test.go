@@ -177,6 +177,23 @@ func TestMaxSamplesOfAShortHistory(t *testing.T) {
 	}
 }
 
+// The probe for the start of the window cannot read as many large records as it would like, so its estimate is no warning.
+func TestMaxSamplesOfLargeRecords(t *testing.T) {
+	for padding, want := range map[int]string{100: "warning: ", 300_000: "note: Only a part of the records that show the rate could be read"} {
+		world.InVirtualTime(t, func(t *testing.T) {
+			w := world.New(t, 1, nil)
+			w.Create("tel-0", nil)
+			w.Load("tel-0", 0, 200, world.AtHertz(10), fmt.Sprintf(`"x":1,"pad":%q`, strings.Repeat("a", padding)))
+			w.Load("tel-0", 200, 1200, world.AtHertz(10), `"x":1`)
+			world.AwaitLoaded(120_000)
+			text := world.OfLoaded("p", "", "window: {size: 2m, grace: 0s}, operations: median, max_samples: 500")
+			if got := program.Planned(w, text, finding.TooManySamples); !strings.HasPrefix(got, want) {
+				t.Errorf("with %d bytes of padding: got %q, want %q", padding, got, want)
+			}
+		})
+	}
+}
+
 // A window that is shorter than the pauses holds one burst, and a rare record that passes where is not taken for the rule.
 func TestMaxSamplesOfUnevenRecords(t *testing.T) {
 	world.InVirtualTime(t, func(t *testing.T) {

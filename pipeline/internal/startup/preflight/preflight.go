@@ -43,7 +43,7 @@ type Cluster interface {
 	Logs(ctx context.Context, clock cluster.Clock) cluster.Logs
 	Bounds(ctx context.Context, topics []string) (map[stream.Partition]checkpoint.Bounds, error)
 	Tails(ctx context.Context, topics []string, n int64) map[string]*cluster.Tail
-	Sample(ctx context.Context, ranges cluster.Ranges, mostBytes int64) (byTopic map[string][]*kgo.Record, failed map[string]error, err error)
+	Sample(ctx context.Context, ranges cluster.Ranges, mostBytes int64) (cluster.Sampled, error)
 	LastResults(ctx context.Context, plan *planner.Plan, sinks []string, limit time.Duration, log *slog.Logger, wanted func(*kgo.Record) (bool, error)) (trimmed []string, err error)
 	LastWindows(ctx context.Context, plan *planner.Plan, sinks []string, limit time.Duration, log *slog.Logger) (last map[string]int64, trimmed []string, err error)
 	FirstWindows(ctx context.Context, plan *planner.Plan, sinks []string, wanted func(*kgo.Record) bool) (first map[string]int64, unread map[string]error, err error)

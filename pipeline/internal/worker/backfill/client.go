@@ -123,8 +123,8 @@ func (c *Client) chooseResults(commit *engine.Commit) (err error) {
 	for i := range commit.Results {
 		if c.decisions[i].Sink.Action == decision.Write {
 			labelled := commit.Results[i]
-			if c.judge.mayAddStrayCopy(&labelled, c.job.strayCopies) {
-				return c.job.refuseStrayCopies()
+			if err := c.judge.checkRaisedCount(&labelled, &c.job.doubts); err != nil {
+				return err
 			}
 			labelled.Rewrite = c.judge.sink.history.labelFor(&labelled, c.decisions[i], c.job.task.traits.replaces)
 			c.forSinks = append(c.forSinks, labelled)

@@ -14,16 +14,23 @@ import (
 // Repeat computes the same records as Compute has, without another scan. It applies neither having nor top, and calls use
 // for each result, which is valid only during the call. witness may be nil.
 func (d *DryRun) Repeat(ctx context.Context, witness engine.Witness, use func(*stream.Result)) error {
-	client := &repeatClient{windows: d.windows, use: use}
+	return d.repeat(ctx, &repeatClient{use: use}, func(w *engine.Worker) {
+		if witness != nil {
+			engine.SetWitness(w, witness)
+		}
+	})
+}
+
+// repeat steps a new worker through the scanned records, after it has called begin with it.
+func (d *DryRun) repeat(ctx context.Context, client *repeatClient, begin func(*engine.Worker)) error {
+	client.windows = d.windows
 	keepingAll := d.plan.With(func(p planner.Opened) {
 		p.Having = nil
 		p.TopBy = nil
 	})
 	const closeOpenWindows = false
 	worker := NewWorker(keepingAll, client, closeOpenWindows)
-	if witness != nil {
-		engine.SetWitness(worker, witness)
-	}
+	begin(worker)
 	return d.drive(ctx, &client.feed, worker)
 }
 

@@ -28,7 +28,7 @@ type Job struct {
 	layout *layout  // the windows, and where their records are (locate.go)
 	found  findings // what else the scan has found (scan.go)
 
-	strayCopies Suspects // They are looked for only in the mode Overwrite (straycopies.go).
+	doubts Doubts // only those about stray copies, and only in the mode Overwrite (straycopies.go)
 }
 
 // Scan finds the windows to be computed, and the offsets of their records. The error is a NoWindow if the request has

@@ -19,33 +19,43 @@ import (
 func (j *Job) findStrayCopies(ctx context.Context) error {
 	t := *j.task
 	t.request.Progress = func(p Progress) { j.task.reportProgress(stepScan, p.Done, p.Total) }
-	run := &DryRun{plan: planner.Open(t.Plan), job: &Job{task: &t, layout: j.layout}, windows: j.layout.windows}
+	run := &DryRun{plan: planner.Open(DryPlanOf(t.Plan)), job: &Job{task: &t, layout: j.layout}, windows: j.layout.windows}
 	run.source = DrySource{Source: t.Source, Serde: t.silentSerde()}
 
 	ids := newSeenIDs(j.layout)
-	client := &repeatClient{feed: dryFeed{ids: ids}, windows: run.windows, use: func(*stream.Result) {}}
-	const closeOpenWindows = false
-	worker := NewWorker(DryPlanOf(t.Plan), client, closeOpenWindows)
-	engine.ObserveIDs(worker, ids.observe)
-	if err := run.drive(ctx, &client.feed, worker); err != nil {
+	client := &repeatClient{feed: dryFeed{ids: ids}, use: func(*stream.Result) {}}
+	if err := run.repeat(ctx, client, func(w *engine.Worker) { engine.ObserveIDs(w, ids.observe) }); err != nil {
 		return err
 	}
-	j.strayCopies = ids.strayCopies
-	if j.strayCopies.Records > 0 && run.plan.LeavesOutResults() { // A copy can displace a result without raising a count.
-		return j.refuseStrayCopies()
+	j.doubts = Doubts{StrayCopies: ids.strayCopies, HasUncomparedIDs: ids.isFull}
+	if run.plan.LeavesOutResults() { // A copy can displace a result without raising a count.
+		return j.doubts.refusal(j.doubts.StrayCopies.Records > 0)
 	}
 	return nil
 }
 
-// mayAddStrayCopy reports whether a result would have more records than the sink's version, and one of them may be a stray copy.
-func (j *judge) mayAddStrayCopy(r *stream.Result, copies Suspects) bool {
+// checkRaisedCount returns a Stop if a result would have more records than the sink's version, and one of them may be a stray
+// copy.
+func (j *judge) checkRaisedCount(r *stream.Result, doubts *Doubts) error {
 	times := TimesIn(j.facts.plan.Plan, r)
-	return copies.Times.Overlap(stream.BadRecords, times.From, times.To) && r.Count > j.sink.inSink.of(j.ids.sinkID(r)).Count
+	refusal := doubts.refusal(doubts.StrayCopies.Times.Overlap(stream.BadRecords, times.From, times.To))
+	if refusal != nil && r.Count > j.sink.inSink.of(j.ids.sinkID(r)).Count {
+		return refusal
+	}
+	return nil
 }
 
-func (j *Job) refuseStrayCopies() error {
-	return stream.Stopf("some records, such as %s, would count twice, because they repeat one that is in another partition "+
-		"or that unique has forgotten. Raise unique.within if they only came late. If they are in another partition, leave "+
-		"them out with where, or add $partition to unique to count both. An audit names the windows that can be repaired",
-		j.strayCopies.Example)
+// refusal returns why no record may be added to some windows, or nil if they are known to have no stray copy.
+func (d *Doubts) refusal(haveStrayCopy bool) error {
+	switch {
+	case haveStrayCopy:
+		return stream.Stopf("some records, such as %s, would count twice, because they repeat one that is in another partition "+
+			"or that unique has forgotten. Raise unique.within if they only came late. If they are in another partition, leave "+
+			"them out with where, or add $partition to unique to count both. An audit names the windows that can be repaired",
+			d.StrayCopies.Example)
+	case d.HasUncomparedIDs:
+		return stream.Stopf("the range has more ids than max_samples allows to compare, so a retry that unique misses could " +
+			"count twice. Backfill a shorter range, or raise max_samples")
+	}
+	return nil
 }

@@ -3,7 +3,6 @@ package member
 import (
 	"context"
 	"sync/atomic"
-	"time"
 
 	"github.com/aggrun/aggrun/pipeline/internal/broker/memory"
 	"github.com/aggrun/aggrun/pipeline/records"
@@ -65,8 +64,19 @@ func (r *reader) saveMemory(saves bool) {
 // awaitWorker waits until the worker has taken all decoded chunks, or until ctx ends. The budget does not hold back a reader
 // whose worker is stuck in a commit, so each pipeline would otherwise fill all its chunks.
 func (r *reader) awaitWorker(ctx context.Context) {
-	for len(r.decoded) > 0 && ctx.Err() == nil {
-		time.Sleep(memory.TurnCheck)
+	for len(r.decoded) > 0 {
+		select {
+		case <-r.chunkTaken:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// wakeReaders tells the readers that the worker has taken a chunk. The worker's goroutine calls it.
+func (m *Membership) wakeReaders() {
+	for _, r := range m.readers {
+		signal(r.chunkTaken)
 	}
 }
 

@@ -9,20 +9,29 @@ import (
 
 func TestReaderInACrowdWaitsForItsWorker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &reader{Membership: &Membership{decoded: make(chan *chunk, maxChunks)}}
-		r.decoded <- &chunk{}
+		m := &Membership{Pipeline: &Pipeline{}, decoded: make(chan *chunk, maxChunks), ctx: t.Context(), pollTimer: time.NewTimer(time.Hour)}
+		m.UntilEnd = true
+		r := &reader{Membership: m, chunkTaken: make(chan struct{}, 1)}
+		m.readers = []*reader{r}
+		m.decoded <- &chunk{}
+		m.decoded <- &chunk{}
 		began := time.Now()
 		change, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		r.awaitWorker(change)
-		if waited := time.Since(began).Round(time.Second); waited != time.Second {
+		if waited := time.Since(began); waited != time.Second {
 			t.Errorf("the reader has seen a change of its partitions after %v", waited)
 		}
 
-		time.AfterFunc(time.Second, func() { <-r.decoded })
+		go func() {
+			for range 2 {
+				time.Sleep(time.Second)
+				m.awaitInput()
+			}
+		}()
 		r.awaitWorker(t.Context())
-		if waited := time.Since(began).Round(time.Second); waited != 2*time.Second {
-			t.Errorf("the reader went on after %v, and the worker took its chunk after 2s", waited)
+		if waited := time.Since(began); waited != 3*time.Second {
+			t.Errorf("the reader went on after %v, and the worker took its last chunk after 3s", waited)
 		}
 	})
 }

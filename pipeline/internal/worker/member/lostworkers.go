@@ -87,10 +87,7 @@ func (r *roster) update(instances []string) {
 		}
 	}
 	r.present = instances
-	select {
-	case r.changed <- struct{}{}:
-	default:
-	}
+	signal(r.changed)
 }
 
 func (r *roster) has(instance string) bool {

@@ -285,8 +285,13 @@ func (m *Membership) guarded(work func()) error {
 // wakeWorker ends the wait of the worker's current poll, or else of its next one. It never blocks: if the channel is
 // full, a wake-up is already pending.
 func (m *Membership) wakeWorker() {
+	signal(m.wakeUps)
+}
+
+// signal puts a token into a channel that has room for one, unless it has one already.
+func signal(tokens chan<- struct{}) {
 	select {
-	case m.wakeUps <- struct{}{}:
+	case tokens <- struct{}{}:
 	default:
 	}
 }

@@ -124,6 +124,7 @@ func (m *Membership) awaitInput() map[stream.Partition]stream.End {
 	case c := <-decoded:
 		m.workerChunk = c
 		m.emptyPolls = 0
+		m.wakeReaders()
 	case ends := <-m.endAnswers:
 		m.askingForEnds.Store(false)
 		return ends

@@ -50,6 +50,8 @@ type reader struct {
 	cancelPoll context.CancelFunc // ends the reader's latest poll; nil before the first one
 	hasChanges chan struct{}      // wakes the reader for its first changes, when it has no poll to be cancelled yet
 
+	chunkTaken chan struct{} // wakes the reader while it waits for the worker (crowd.go)
+
 	// Only the reader's goroutine uses the following fields. Membership.Close closes the client once that has ended.
 
 	client      *cluster.Consumer // nil until the reader begins to read its first partition
@@ -71,6 +73,7 @@ func (m *Membership) newReader() *reader {
 		decoder:    m.Serde.NewDecoder(),
 		cursors:    map[stream.Partition]*cursor{},
 		hasChanges: make(chan struct{}, 1),
+		chunkTaken: make(chan struct{}, 1),
 	}
 	m.readers = append(m.readers, r)
 	m.readerCount.Add(1)

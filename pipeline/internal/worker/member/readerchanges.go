@@ -53,10 +53,7 @@ func (r *reader) send(changes ...change) {
 		r.cancelPoll()
 	}
 	// A reader that has not polled yet waits for this signal instead.
-	select {
-	case r.hasChanges <- struct{}{}:
-	default:
-	}
+	signal(r.hasChanges)
 }
 
 // prepareNextPoll applies the queued changes until there are none left. It returns the context for the next poll, which

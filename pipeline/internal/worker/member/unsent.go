@@ -50,8 +50,5 @@ func (u *unsent) add(r *kgo.Record) {
 // other brokers may still be waiting, so their requests can be larger than the limit.
 func (u *unsent) take() {
 	u.bytes.Store(0)
-	select {
-	case u.taken <- struct{}{}:
-	default:
-	}
+	signal(u.taken)
 }
