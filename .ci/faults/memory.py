@@ -215,7 +215,7 @@ def start(topic: str, scale: int, compresses: bool) -> None:
     fill(topic, 64 * scale, padded(17 * 64 * scale, 900_000, compresses), compresses)
     started = run(f"{topic}: run", spec_of(topic), "--start", "latest")
     expect(started.idle < 10 * scale, f"the start has waited for {started.idle:.0f} s")
-    # Some of the other commands also wait for the broker to send the whole topic twice. Release 0.9.0 waits for over 80 s.
+    # The backfill of release 0.9.0 is idle for over 80 s here.
     idle = max(cost.idle for cost in other_commands(topic, spec_of(topic), "--sink", f"{topic}-trial"))
     expect(idle < 40 * scale, f"a command has waited for {idle:.0f} s")
 

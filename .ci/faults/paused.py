@@ -4,6 +4,7 @@ Each part runs a live worker on a pattern that matches a healthy topic and a tro
 
 large     The troubled topic gets a batch of 36 MB once it is decompressed.
 checksum  A byte of a batch is changed in the broker's log segment, so the check needs the Kafka of .ci/harness/stack.
+header    The header of a batch is zeroed there, so that the broker cannot read it, and is restored later.
 samples   The median of the troubled topic exceeds max_samples.
 """
 
@@ -12,6 +13,7 @@ import json
 import os
 import re
 import signal
+import time
 from collections.abc import Iterable
 from pathlib import Path
 
@@ -26,6 +28,7 @@ RANGE = ("--from", "2026-01-01T00:00:00Z", "--to", "2026-01-01T00:10:00Z")
 BATCH = range(100, 130, 10)  # the times of the unreadable batch, which begins at offset 10
 CROWD = 500  # how many further records the part `samples` sends at the time 100
 MARK = "FRAGILE"
+HEADER_SIZE = 61  # of a batch, in bytes
 KINDS: dict[str, Object] = {
     "median": {"aggregates": {"n": "count()", "middle": "median(total)"}},
     "unique": {"aggregates": {"n": "count()"}},
@@ -76,13 +79,19 @@ def send(topic: str, seconds: Iterable[int], padding: str = "", codec: str = "no
     expect(producer.flush(harness.PATIENCE) == 0, "records were not sent")
 
 
-def damage(topic: str) -> None:
+def segment_of(topic: str) -> Path:
     instance = Path(os.environ.get("AGGRUN_REAL_DIR", harness.ROOT / ".kafka"))
     found = list(instance.glob(f"data/*/{topic}-0/*.log"))
     expect(len(found) == 1, f"{instance} has no log segment of {topic}. Set AGGRUN_REAL_DIR to the folder of the test Kafka.")
-    with found[0].open("r+b") as segment:
-        segment.seek(segment.read().index(MARK.encode()))
-        segment.write(b"f")
+    return found[0]
+
+
+def overwrite(topic: str, position: int, content: bytes) -> bytes:
+    """Changes some bytes of the topic's log segment, and returns what was there."""
+    with segment_of(topic).open("r+b") as segment:
+        before = os.pread(segment.fileno(), len(content), position)
+        os.pwrite(segment.fileno(), content, position)
+    return before
 
 
 class Case:
@@ -127,7 +136,7 @@ class Case:
             harness.until(f"{len(want)} results in {sink}", has_all, every=0.5)
             expect(results(sink) == want, f"{sink} has {results(sink)}, want {want}")
 
-    def await_pause(self) -> str:
+    def await_pause(self, phrase: str = "out-{kind}-{topic}, which reads {topic}, is paused") -> str:
         """Returns the status once it names the troubled topic for each pipeline."""
         status = ""
 
@@ -136,7 +145,7 @@ class Case:
             self.worker.expect_running()
             expect("group-rejoined" not in self.worker.log.read_text(), f"the worker rejoins its group; see {self.worker.log}")
             status = " ".join(processes.run([AGGRUN, "status", self.address], code=None).output.split())
-            return all(f"out-{kind}-{self.bad}, which reads {self.bad}, is paused" in status for kind in self.kinds)
+            return all(phrase.format(kind=kind, topic=self.bad) in status for kind in self.kinds)
 
         harness.until(f"the status to name {self.bad}", names_it, every=0.5)
         expect(f"reads {self.good}" not in status, status)
@@ -156,7 +165,7 @@ def check(part: str, name: str) -> None:
     elif part == "checksum":
         expect(case.worker.stop() == 0, "the worker has failed")  # It would otherwise read the batch before it is damaged.
         send(case.bad, BATCH, MARK)
-        damage(case.bad)
+        overwrite(case.bad, segment_of(case.bad).read_bytes().index(MARK.encode()), b"f")
         case.start(case.spec([], 200))
     else:
         lost = ()
@@ -196,11 +205,37 @@ def check(part: str, name: str) -> None:
     print(f"ok  {part}: a backfill and an audit agree with the worker's {written} results", flush=True)
 
 
+def check_header(name: str) -> None:
+    case = Case(name, ["unique"])
+    case.play(0, BATCH[0])
+    case.start(case.spec([], 200))
+    case.await_results(case.bad)
+
+    case.worker.send_signal(signal.SIGSTOP)
+    time.sleep(3)  # The worker's last fetch has to end, or it would bring the batch before it is damaged.
+    position = segment_of(case.bad).stat().st_size
+    case.play(BATCH[0], 260)
+    header = overwrite(case.bad, position, bytes(HEADER_SIZE))
+    case.worker.send_signal(signal.SIGCONT)
+    case.await_pause("Topic {topic}, partition 0 cannot be fetched at offset 10")
+    case.play(260, 380)
+    case.await_results(case.good)
+    print("ok  header: the healthy topic's results are exact and keep coming, and the status names the other", flush=True)
+
+    overwrite(case.bad, position, header)
+    case.await_results(case.bad)
+    expect(case.worker.stop() == 0, "the worker has failed")
+    print("ok  header: once the broker has an intact copy, no record is missing", flush=True)
+
+
 def main() -> None:
-    for part in harness.options(("large", "checksum", "samples")).parts:
+    for part in harness.options(("large", "checksum", "header", "samples")).parts:
         name = harness.unique(part)
         with harness.cleaning_up(name):
-            check(part, name)
+            if part == "header":
+                check_header(name)
+            else:
+                check(part, name)
 
 
 if __name__ == "__main__":

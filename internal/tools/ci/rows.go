@@ -7,8 +7,8 @@ import "strconv"
 // This file has the commands that the rows of table.go share, and the functions that make whole rows.
 
 // withGoroutines has the packages for the race detector. The core has no goroutines, so there it would only repeat test-long.
-const withGoroutines = `./pipeline/kafka ./pipeline/internal/{broker/cluster,broker/guard,worker/member,worker/supervisor,worker/monitor,worker/backfill,startup/preflight,command/plan} ./pipeline/internal/export/exporter ./dashboard ` +
-	`./cmd/aggrun/... ./connect ./dashboard/page ./embedded ./pipeline/{records,results,kafka/faults} ./pipeline/internal/{broker,export,worker}/... ./pipeline/internal/command/{audit,eval,plan,reset} ./spec`
+const withGoroutines = `./cmd/aggrun/... ./connect ./dashboard ./dashboard/page ./embedded ./spec ./pipeline/{kafka,kafka/faults,records,results} ` +
+	`./pipeline/internal/{broker,export,worker}/... ./pipeline/internal/startup/preflight ./pipeline/internal/command/{audit,eval,plan,reset}`
 
 const mutantsAtNight = "it checks the tests and not aggrun, and compiles them again for each bug; mutants-apply keeps the patches up to date"
 

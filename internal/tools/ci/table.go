@@ -321,7 +321,7 @@ var onKafka = []check{
 		full:  `OLD_0_4=$(.ci/harness/release ` + fewerGroups + `); export OLD_0_4; python .ci/faults/memory_limit.py`,
 	},
 	{
-		name: "paused", doc: "a batch that is too large or damaged, and max_samples, pause one topic of a pattern, and the advised step costs only that batch; CHECKS=checksum takes one part", pace: waiting, kafka: oneBroker, needs: forPython, part: "alerts",
+		name: "paused", doc: "a batch that is too large or damaged, a damaged header and max_samples, pause one topic of a pattern, and the advised step costs only that batch; CHECKS=checksum takes one part", pace: waiting, kafka: oneBroker, needs: forPython, part: "alerts",
 		full:     `python .ci/faults/paused.py ${CHECKS:-}`,
 		onlyFull: "the checks of a commit have no time left; worker/supervisor tests each case in virtual time",
 	},

@@ -107,10 +107,11 @@ func describeUnreadable(id stream.Partition, response *kmsg.FetchResponseTopicPa
 
 	// The header may be what is damaged, so the start of the next batch is a better guide to the end of this one.
 	end := min(header.FirstOffset+int64(header.LastOffsetDelta)+1, response.HighWatermark)
-	if next := nextBatchOffset(response.RecordBatches, header.Length); header.FirstOffset < next && next <= response.HighWatermark {
+	next, isGarbled := nextBatchOffset(response.RecordBatches, header.Length)
+	if header.FirstOffset < next && next <= response.HighWatermark {
 		end = next
 	}
-	if end <= max(offset, header.FirstOffset) {
+	if isGarbled || end <= max(offset, header.FirstOffset) {
 		return err
 	}
 	if header.MaxTimestamp < header.FirstTimestamp {
@@ -130,15 +131,15 @@ func describeUnreadable(id stream.Partition, response *kmsg.FetchResponseTopicPa
 }
 
 // nextBatchOffset returns the first offset of the batch after the first one, or None if its header is not there. length is
-// the length field of the first batch.
-func nextBatchOffset(batches []byte, length int32) int64 {
+// the length field of the first batch. If something else is in the place of that header, a broker cannot find the batch either.
+func nextBatchOffset(batches []byte, length int32) (offset int64, isGarbled bool) {
 	const (
 		lengthEnd = 8 + 4         // The length of a batch leaves out its first offset and the length itself.
 		magicAt   = lengthEnd + 4 // The leader epoch comes between the length and the magic byte.
 	)
 	nextAt := lengthEnd + int(length)
-	if length <= 0 || nextAt+magicAt >= len(batches) || batches[nextAt+magicAt] != 2 {
-		return stream.None
+	if length <= 0 || nextAt+magicAt >= len(batches) {
+		return stream.None, false
 	}
-	return int64(binary.BigEndian.Uint64(batches[nextAt:]))
+	return int64(binary.BigEndian.Uint64(batches[nextAt:])), batches[nextAt+magicAt] != 2
 }

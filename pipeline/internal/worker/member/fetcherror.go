@@ -16,7 +16,7 @@ import (
 // does not cure, so it stops the pipeline, and says what the operator can do.
 
 // fetchError returns nil if fetchErr only says that we have cut a poll short. Anything else has to end the membership,
-// because kgo reports only once that it has stopped reading a partition.
+// because kgo reports only once that it has stopped reading a partition. rest.go has the exception.
 func (m *Membership) fetchError(fetchErr kgo.FetchError) error {
 	// kgo reports the end of a poll's context with the context's own error, and without a topic. An error that only wraps
 	// one of these two comes from somewhere else.

@@ -316,7 +316,9 @@ func (r *reader) reportErrors(fetches kgo.Fetches) error {
 			if !affected {
 				continue
 			}
-			if err := r.failPartition(id, cur, cause); err != nil {
+			if isOfUnreadableLog(fetchErr) {
+				r.rest(id, cur, fetchErr.Err)
+			} else if err := r.failPartition(id, cur, cause); err != nil {
 				return err
 			}
 			break

@@ -40,6 +40,7 @@ const (
 	resumeReading                     // a paused partition continues where it was
 	readAgain                         // the partition continues at another offset, whether it was paused or not
 	releaseWithheld                   // the lookup for which the reader has withheld a partition's records has ended
+	endRest                           // a partition that its broker could not read is fetched again
 )
 
 // send queues changes for the reader, and ends the poll in which it may be waiting. Any goroutine may call it, and
@@ -115,6 +116,8 @@ func (r *reader) applyChanges(changes []change) error {
 		r.resumeFetching(ids)
 	case releaseWithheld:
 		r.release(changes)
+	case endRest:
+		r.endRests(ids)
 	}
 	return nil
 }
@@ -133,11 +136,11 @@ func (r *reader) markPaused(ids []stream.Partition, paused bool) {
 	}
 }
 
-// resumeFetching lets the client fetch those of the partitions that are neither paused by the worker nor withheld.
+// resumeFetching lets the client fetch those of the partitions that are not paused by the worker, withheld or at rest.
 func (r *reader) resumeFetching(ids []stream.Partition) {
 	ids = slices.DeleteFunc(ids, func(id stream.Partition) bool {
 		cur := r.cursors[id]
-		return cur == nil || cur.paused || cur.withheld
+		return cur == nil || cur.paused || cur.withheld || cur.rests
 	})
 	r.client.ResumeFetchPartitions(cluster.ByTopic(ids))
 }

@@ -173,7 +173,7 @@ func (b *bubble) play(plan *planner.Plan, key kmsg.Key, code *kerr.Error, runnin
 	}
 	if time.Sleep(4 * time.Second); hits() == 0 {
 		b.ended++
-		b.fail(kmsg.Fetch, kerr.UnknownServerError)
+		b.fail(kmsg.Fetch, kerr.UnsupportedCompressionType)
 	}
 	b.write("in-a")
 	b.await("in-a", "in-b")

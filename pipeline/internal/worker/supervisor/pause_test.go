@@ -18,6 +18,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -178,6 +179,7 @@ func TestDamagedHeaderPausesOnlyItsShard(t *testing.T) {
 		isCompacted bool
 	}{
 		"length":                     {change: func(header []byte) { header[9] = 1 }},
+		"short length":               {change: func(header []byte) { header[11] -= 30 }},
 		"magic byte":                 {change: func(header []byte) { header[16] = 3 }},
 		"zeros in a compacted topic": {change: func(header []byte) { clear(header) }, isCompacted: true},
 	} {
@@ -205,6 +207,44 @@ func TestDamagedHeaderPausesOnlyItsShard(t *testing.T) {
 			w.damages.Store(false)
 			program.MustRun(w.World, text)
 			w.wantResults("t-bad", "6 6 6 2")
+		}))
+	}
+}
+
+// Kafka answers with one of these errors if it stumbles over a damaged header itself, or if it has a passing trouble.
+func TestPartitionThatItsBrokerCannotRead(t *testing.T) {
+	for _, code := range []*kerr.Error{kerr.CorruptMessage, kerr.UnknownServerError} {
+		t.Run(code.Message, world.Virtually(func(t *testing.T) {
+			w := newTroubled(t)
+			text := troubledSpec("", countPerMinute)
+			p := program.LaunchSpec(w.World, text)
+			w.Fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch}, Topic: "t-bad", Err: code, Count: 3})
+			w.play(0, 100, "t-good", "t-bad")
+			time.Sleep(2 * time.Second)
+			w.WantNoLog(p.Log.String(), "topics-unusable")
+
+			fault := kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch}, Topic: "t-bad", Err: code, Count: -1}
+			lasting := w.Fake.Fault(fault)
+			w.play(100, 260, "t-good", "t-bad")
+			time.Sleep(2 * time.Second)
+			w.wantResults("t-good", "6 6 6 6")
+			w.wantResults("t-bad", "6")
+			w.WantLog(p.ProblemsOf("p"), "topics-unusable: Topic t-bad, partition 0 cannot be fetched at offset 10", code.Message)
+
+			lasting.Remove()
+			w.play(260, 320, "t-good", "t-bad")
+			time.Sleep(2 * time.Second)
+			w.wantResults("t-bad", "6 6 6 6 6")
+			w.WantNoLog(p.Log.String(), "group-rejoined")
+			_ = p.Stop()
+
+			w.Fake.Fault(fault)
+			p = program.LaunchSpec(w.World, text)
+			defer p.Stop()
+			w.play(320, 380, "t-good", "t-bad")
+			time.Sleep(2 * time.Second)
+			w.wantResults("t-good", "6 6 6 6 6 6")
+			w.WantLog(p.ProblemsOf("p"), "topics-unusable: Topic t-bad", code.Message)
 		}))
 	}
 }

@@ -91,6 +91,7 @@ func TestRunUnderFaults(t *testing.T) {
 		"results are refused for now":           {Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.NotLeaderForPartition},
 		"the producer is fenced":                {Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.InvalidProducerEpoch},
 		"a fetch fails":                         {Keys: []kmsg.Key{kmsg.Fetch}, Err: kerr.UnknownServerError},
+		"a fetch ends the membership":           {Keys: []kmsg.Key{kmsg.Fetch}, Err: kerr.UnsupportedCompressionType},
 		"offsets are unstable":                  {Keys: []kmsg.Key{kmsg.OffsetFetch}, Err: kerr.UnstableOffsetCommit},
 		"the group is not there":                {Keys: []kmsg.Key{kmsg.Heartbeat}, Err: kerr.UnknownMemberID},
 	} {
