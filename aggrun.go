@@ -29,7 +29,7 @@
 //
 // A program that uses these packages as this comment and the example show is covered by the promises in
 // docs/operations/upgrading.md#what-a-release-promises. Other exported names, such as those of the packages functions and
-// pipeline/codec, are there because aggrun itself needs them, and may change in any release.
+// pipeline/format/codec, are there because aggrun itself needs them, and may change in any release.
 package aggrun
 
 import _ "embed"

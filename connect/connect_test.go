@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/embedded/testcluster"
+	"github.com/aggrun/aggrun/pipeline/broker/embedded/testcluster"
 	"github.com/aggrun/aggrun/spec"
 )
 

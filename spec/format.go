@@ -24,7 +24,7 @@ const (
 	FormatProtobuf Format = "protobuf"
 )
 
-// formats has what specs and plans need to know about each format. pipeline/internal/format/formats has the rest.
+// formats has what specs and plans need to know about each format. pipeline/format/formats has the rest.
 var formats = map[Format]struct {
 	title      string   // the name of a schemaless format in messages
 	schemaless bool     // the records contain their own field names

@@ -217,7 +217,7 @@ func refusedBySpec(t *testing.T) (all []string) {
 // refusedExpressions returns a spec for each of the planner's wrong expressions.
 func refusedExpressions(t *testing.T) (all []string) {
 	t.Helper()
-	for _, file := range archived(t, "../../pipeline/internal/core/planner/testdata/mistakes.txtar") {
+	for _, file := range archived(t, "../../pipeline/core/planner/testdata/mistakes.txtar") {
 		place, _, _ := strings.Cut(file.Name, " ")
 		expression, _, _ := strings.Cut(string(file.Data), "\n")
 		settings := fmt.Sprintf("source: {topics: a, where: %q}", expression)

@@ -13,7 +13,7 @@ import (
 )
 
 // This file tests the flags, the exit codes and the printed report of audit, and that its commands can be pasted back.
-// auditstage_test.go explains the records. The rules of an audit are tested in pipeline/internal/command/audit.
+// auditstage_test.go explains the records. The rules of an audit are tested in pipeline/command/audit.
 
 const revisingForEver = "updates: {revise: 36500d}" // The clock decides what can be revised, and the records have fixed dates.
 

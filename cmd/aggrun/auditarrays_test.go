@@ -12,7 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/embedded/testcluster"
+	"github.com/aggrun/aggrun/pipeline/broker/embedded/testcluster"
 )
 
 // This file tests how the commands write and print the results of [:]. Most records of an auditStage have no array, so

@@ -17,8 +17,8 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/bench"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
-	"github.com/aggrun/aggrun/embedded"
 	"github.com/aggrun/aggrun/internal/benchmark/compression"
+	"github.com/aggrun/aggrun/pipeline/broker/embedded"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
 )

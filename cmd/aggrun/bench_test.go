@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/embedded/testcluster"
+	"github.com/aggrun/aggrun/pipeline/broker/embedded/testcluster"
 )
 
 // The processes that bench measures log in too, here by a flag that they have to be given.

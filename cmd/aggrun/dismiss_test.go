@@ -15,7 +15,7 @@ func (s *auditStage) addBad(at time.Time, value string) string {
 	return fmt.Sprintf("MY-in/0/%d", r.Offset)
 }
 
-// The tests of pipeline/internal/command/audit have what an audit finds in these cases.
+// The tests of pipeline/command/audit have what an audit finds in these cases.
 func TestCommandsNameDismissedRecords(t *testing.T) {
 	mistyped := fmt.Sprintf(`{"t":%d,"g":"a","x":"one"}`, december(2, 12).Unix())
 	playAudits(t, map[string]func(*auditStage){

@@ -18,8 +18,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/embedded"
 	"github.com/aggrun/aggrun/internal/tools/documents"
+	"github.com/aggrun/aggrun/pipeline/broker/embedded"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 )
 

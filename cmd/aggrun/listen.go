@@ -18,9 +18,9 @@ import (
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/dashboard"
 	"github.com/aggrun/aggrun/dashboard/page"
+	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/pipeline/kafka"
-	"github.com/aggrun/aggrun/pipeline/registry"
-	"github.com/aggrun/aggrun/pipeline/results"
 	"github.com/aggrun/aggrun/spec"
 )
 

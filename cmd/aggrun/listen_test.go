@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/dashboard"
-	"github.com/aggrun/aggrun/embedded/testcluster"
 	"github.com/aggrun/aggrun/internal/tools/testsize"
+	"github.com/aggrun/aggrun/pipeline/broker/embedded/testcluster"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 )
 
-// This file has the helpers of the tests that run plan. What plan finds is tested in pipeline/internal/command/plan.
+// This file has the helpers of the tests that run plan. What plan finds is tested in pipeline/command/plan.
 
 // checkPlan compares the errors and warnings of a plan with their codes, and checks its exit code.
 func (s *stage) checkPlan(name, want string, args ...string) {

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/aggrun/aggrun/embedded/testcluster"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/broker/embedded/testcluster"
 )
 
 // These tests check that nothing that a release offers is broken by accident. The lists in testdata/released say what

@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
 
-	"github.com/aggrun/aggrun/embedded"
-	"github.com/aggrun/aggrun/embedded/testcluster"
+	"github.com/aggrun/aggrun/pipeline/broker/embedded"
+	"github.com/aggrun/aggrun/pipeline/broker/embedded/testcluster"
 )
 
 // This file saves the state of a cluster in a file, and loads it.

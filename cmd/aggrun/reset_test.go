@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// This file tests the flags of reset, and what it prints. Its rules are tested in pipeline/internal/command/reset.
+// This file tests the flags of reset, and what it prints. Its rules are tested in pipeline/command/reset.
 
 // meters writes a spec of the pipeline MY-p with some settings, and of other pipelines.
 func (s *stage) meters(settings string, others ...string) string {

@@ -19,7 +19,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/embedded/testcluster"
+	"github.com/aggrun/aggrun/pipeline/broker/embedded/testcluster"
 )
 
 // These tests need the Kafka and the KDC of .ci/harness/secure: the embedded broker has neither

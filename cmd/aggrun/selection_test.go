@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/pipeline/format/records"
 )
 
 // This file tests --topic, and the commands that are printed with it. The pipeline is that of auditstage_test.go, but reads

@@ -45,7 +45,7 @@ var notForPasting = map[string][]string{
 	"schema.cue":          {"file: PATH"},
 	"spec/connections.go": {"file: PATH"},
 
-	"pipeline/internal/command/initspec/export.go": {"postgres: {"}, // a part of the spec that init writes
+	"pipeline/command/initspec/export.go": {"postgres: {"}, // a part of the spec that init writes
 }
 
 func isNotForPasting(where, snippet string) bool {

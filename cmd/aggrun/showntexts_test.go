@@ -28,8 +28,8 @@ type shownText struct{ where, text string }
 
 // notProduct lists the folders whose code only developers run.
 var notProduct = []string{
-	"embedded/testcluster", "examples", "internal/tools", "internal/specfields/fieldstest",
-	"pipeline/internal/verify", "pipeline/simulation",
+	"pipeline/broker/embedded/testcluster", "examples", "internal/tools", "internal/specfields/fieldstest",
+	"pipeline/verify",
 }
 
 // productTexts returns the texts of the whole product. Help texts and the table of findings are among the literals.

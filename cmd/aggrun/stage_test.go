@@ -19,7 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
 
-	"github.com/aggrun/aggrun/embedded/testcluster"
+	"github.com/aggrun/aggrun/pipeline/broker/embedded/testcluster"
 )
 
 // stage is a cluster for command lines, and a reader of what they leave. The reader

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/display"
-	"github.com/aggrun/aggrun/pipeline/records"
-	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/spec"
 )
 

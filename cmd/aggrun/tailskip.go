@@ -10,7 +10,7 @@ import (
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/display"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/pipeline/broker/results"
 )
 
 // This file lets tail name a damaged record and continue. One record cannot show whether it is damaged or whether the

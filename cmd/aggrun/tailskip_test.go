@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/embedded/testcluster"
+	"github.com/aggrun/aggrun/pipeline/broker/embedded/testcluster"
 )
 
 const tailedSchema = `{"type":"record","name":"r","fields":[{"name":"name","type":"string"}]}`

@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/embedded"
+	"github.com/aggrun/aggrun/pipeline/broker/embedded"
 )
 
 // TestPlainTextTopics checks what tail and plan say about topics of plain text.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/advice"
-	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/spec"
 )
 

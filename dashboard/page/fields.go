@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/spec"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/pipeline/broker/results"
 )
 
 const waves = `pipelines: {p: {source: {topics: "dome-*", fields: ["*", "*[:]"]}, window: 1s, operations: [mean, max]}}`

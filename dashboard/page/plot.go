@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
-	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/pipeline/broker/results"
 )
 
 // This file draws. Curves are paths in a box of their own that is stretched to the width there is.

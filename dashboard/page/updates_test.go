@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/pipeline/broker/results"
 )
 
 // versionOf returns a result as the updates topic has it, with another mean.

@@ -3,7 +3,7 @@ values, as NumPy computes them.
 
     python3 percentiles.py         (needs numpy; the output is reproducible)
 
-The test that reads it runs whole pipelines, and is in pipeline/internal/command/eval.
+The test that reads it runs whole pipelines, and is in pipeline/command/eval.
 """
 
 import gzip

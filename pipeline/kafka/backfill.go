@@ -3,9 +3,9 @@ package kafka
 import (
 	"context"
 
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/worker/backfill"
-	"github.com/aggrun/aggrun/pipeline/internal/worker/supervisor"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 // This file has the public names for backfills.

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
-	"github.com/aggrun/aggrun/pipeline/internal/export/postgres"
-	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
+	"github.com/aggrun/aggrun/internal/inquiry"
+	"github.com/aggrun/aggrun/pipeline/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/export/postgres"
+	"github.com/aggrun/aggrun/pipeline/verify/world"
 )
 
 // slowDatabases takes a minute for each table.

@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
-	"github.com/aggrun/aggrun/pipeline/internal/broker/inquiry"
-	"github.com/aggrun/aggrun/pipeline/internal/command/explain"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/worker/supervisor"
+	"github.com/aggrun/aggrun/internal/inquiry"
+	"github.com/aggrun/aggrun/pipeline/command/explain"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 // Explain lists the source rows behind the results of one window, as "aggrun explain" does, and writes nothing to the

@@ -3,10 +3,10 @@ package kafka
 import (
 	"context"
 
-	"github.com/aggrun/aggrun/pipeline/internal/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/startup/preflight"
-	"github.com/aggrun/aggrun/pipeline/internal/worker/supervisor"
+	"github.com/aggrun/aggrun/pipeline/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
+	"github.com/aggrun/aggrun/pipeline/startup/preflight"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 // This file checks plans against a cluster without running them.

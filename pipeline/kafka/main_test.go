@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/tools/testsize"
-	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
+	"github.com/aggrun/aggrun/pipeline/verify/world"
 )
 
 func TestMain(m *testing.M) {

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
-	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/verify/program"
+	"github.com/aggrun/aggrun/pipeline/verify/world"
 )
 
 // The more ticks a checkpoint has, the more coarsely it rounds the clock for max_future. So a month must not collect the

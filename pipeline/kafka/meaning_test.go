@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
-	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
+	"github.com/aggrun/aggrun/pipeline/verify/program"
+	"github.com/aggrun/aggrun/pipeline/verify/world"
 )
 
 // meaning is some records of one window, and the results that a user means by a spec.

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
-	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
-	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/verify/program"
+	"github.com/aggrun/aggrun/pipeline/verify/world"
 )
 
 // A dead letter holds no object that was aggregated, so it can be sent again.

@@ -6,12 +6,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
-	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
-	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
+	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/pipeline/kafka"
-	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/pipeline/verify/program"
+	"github.com/aggrun/aggrun/pipeline/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/verify/world"
 )
 
 // typedDays takes further settings of the sink and of the pipeline.

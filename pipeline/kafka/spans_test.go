@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
-	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
-	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
 	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/verify/program"
+	"github.com/aggrun/aggrun/pipeline/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/verify/world"
 )
 
 func TestRecordsWaitForTheirSpans(t *testing.T) {

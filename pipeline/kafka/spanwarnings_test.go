@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/verify/program"
-	"github.com/aggrun/aggrun/pipeline/internal/verify/testkit"
-	"github.com/aggrun/aggrun/pipeline/internal/verify/world"
-	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/pipeline/format/records"
+	"github.com/aggrun/aggrun/pipeline/verify/program"
+	"github.com/aggrun/aggrun/pipeline/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/verify/world"
 )
 
 // A record from the future lies between the readings at 110 and 120 ms, and waits with them for their spans.

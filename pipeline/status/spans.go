@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/core/windows/spans"
+	"github.com/aggrun/aggrun/pipeline/core/windows/spans"
 )
 
 // Spans counts the records of the topic that declares windows, for one of their fates.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/problems"
-	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
 )
 
 func TestShardStallsOutlastARejoin(t *testing.T) {

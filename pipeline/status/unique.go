@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
 )
 
 // ExplainUnchecked words the rows that source.unique could not check, and says which within would have done.

@@ -4,8 +4,8 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
 
 // A result counts once for a code, even if both its window and its own values give it that code.

@@ -3,7 +3,7 @@ package status
 import (
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
 
 // Updates counts the results that were written to updates topics.

@@ -2,10 +2,10 @@ package status
 
 import (
 	"github.com/aggrun/aggrun/internal/report/outlook"
-	"github.com/aggrun/aggrun/pipeline/internal/core/engine"
-	"github.com/aggrun/aggrun/pipeline/internal/core/planner"
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/core/warned"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
+	"github.com/aggrun/aggrun/pipeline/core/warned"
 	"github.com/aggrun/aggrun/spec"
 )
 

@@ -1,4 +1,4 @@
-// Package evalapi defines the options of `aggrun eval`, which pipeline/internal/command/eval implements.
+// Package evalapi defines the options of `aggrun eval`, which pipeline/command/eval implements.
 package evalapi
 
 import (
@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/spec"
 )
 

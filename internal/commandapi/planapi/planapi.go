@@ -1,5 +1,5 @@
 // Package planapi defines the options and the Report of `aggrun plan`. A Report says what a deploy would do to each
-// pipeline, and lists the findings. Package pipeline/internal/command/plan builds the report, and package
+// pipeline, and lists the findings. Package pipeline/command/plan builds the report, and package
 // cmd/aggrun/internal/planprint prints it.
 package planapi
 

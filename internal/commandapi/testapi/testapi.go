@@ -1,4 +1,4 @@
-// Package testapi defines the options and results of `aggrun test`, which pipeline/internal/command/spectest implements.
+// Package testapi defines the options and results of `aggrun test`, which pipeline/command/spectest implements.
 package testapi
 
 import (

@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/aggrun/aggrun/embedded/testcluster"
+	"github.com/aggrun/aggrun/pipeline/broker/embedded/testcluster"
 )
 
 func main() {

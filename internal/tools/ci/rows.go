@@ -7,12 +7,12 @@ import "strconv"
 // This file has the commands that the rows of table.go share, and the functions that make whole rows.
 
 // withGoroutines has the packages for the race detector. The core has no goroutines, so there it would only repeat test-long.
-const withGoroutines = `./cmd/aggrun/... ./connect ./dashboard ./dashboard/page ./embedded ./spec ./pipeline/{kafka,kafka/faults,records,results} ` +
-	`./pipeline/internal/{broker,export,worker}/... ./pipeline/internal/startup/preflight ./pipeline/internal/command/{audit,eval,plan,reset}`
+const withGoroutines = `./cmd/aggrun/... ./connect ./dashboard ./dashboard/page ./spec ./internal/inquiry ./pipeline/{kafka,kafka/faults,format/records} ` +
+	`./pipeline/{broker,export,worker}/... ./pipeline/startup/preflight ./pipeline/command/{audit,eval,plan,reset}`
 
 const mutantsAtNight = "it checks the tests and not aggrun, and compiles them again for each bug; mutants-apply keeps the patches up to date"
 
-const withAssembly = `./functions ./pipeline/internal/format/scan ./pipeline/internal/broker/batchsnappy`
+const withAssembly = `./functions ./pipeline/format/scan ./pipeline/broker/batchsnappy`
 
 const simulatedTests = `TestSimulate|TestSnapshots|TestCarry|TestRollups|TestLists|TestSessions|TestUnique|TestPartials|TestRevisions|TestMixes|TestUpgrades|TestCuts|TestExpiredChanges|TestChecks`
 
@@ -23,17 +23,17 @@ const playedElsewhere = `/(cmd/aggrun|command/audit|command/plan|command/reset)\
 // ofExhaustiveMode matches the tests of the simulator's exhaustive mode. A commit plays them only in their quick size.
 const ofExhaustiveMode = `/simulation\.Test(Exhaustive|Fingerprint)`
 
-const simulate = `go test -count=1 -v -run '` + simulatedTests + `' -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation
-			go test -count=1 -v -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/declared`
+const simulate = `go test -count=1 -v -run '` + simulatedTests + `' -timeout "$TIMEOUT" ./pipeline/verify/simulation
+			go test -count=1 -v -timeout "$TIMEOUT" ./pipeline/verify/simulation/declared`
 
-const months = `go test -count=1 -v -skip WithExpect -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/months`
+const months = `go test -count=1 -v -skip WithExpect -timeout "$TIMEOUT" ./pipeline/verify/simulation/months`
 
-const chain = `go test -count=1 -v -skip WithExpect -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/chain`
+const chain = `go test -count=1 -v -skip WithExpect -timeout "$TIMEOUT" ./pipeline/verify/simulation/chain`
 
-const simulateExpect = `go test -count=1 -v -run WithExpect -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/{months,chain}`
+const simulateExpect = `go test -count=1 -v -run WithExpect -timeout "$TIMEOUT" ./pipeline/verify/simulation/{months,chain}`
 
 const expressions = `.ci/harness/need python3:python3
-			go test -count=1 -v -tags sqlite -timeout "$TIMEOUT" ./pipeline/internal/verify/sqlcheck`
+			go test -count=1 -v -tags sqlite -timeout "$TIMEOUT" ./pipeline/verify/sqlcheck`
 
 // someExportCases run at each commit. Most of the others take long because they wait for a lease or a timeout.
 const someExportCases = `faults versions/export-later versions/grow versions/gap versions/warnings values/groups values/sessions ` +

@@ -33,17 +33,17 @@ var ofTests = []check{
 	},
 	{
 		name: "repairs", doc: "N random schedules of revisions and backfills on an embedded broker, with changed specs and lost records", pace: alone, ownParts: 1,
-		small: `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-40} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' ./pipeline/internal/worker/backfill`,
-		full:  `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-2000} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' -timeout "$TIMEOUT" ./pipeline/internal/worker/backfill`,
+		small: `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-40} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' ./pipeline/worker/backfill`,
+		full:  `AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=${N:-2000} go test -count=1 -run 'TestRandomRepairs|TestRandomQueries' -timeout "$TIMEOUT" ./pipeline/worker/backfill`,
 	},
 	{
 		name: "error-codes", doc: "each error code of brokers and registries at each request; small: at the request that commits", pace: alone,
-		small: `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -run 'TestEveryBrokerError/^EndTxn$' ./pipeline/internal/worker/supervisor`,
-		full:  `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -v -run 'TestEvery.*Error' -timeout "$TIMEOUT" ./pipeline/internal/worker/supervisor`,
+		small: `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -run 'TestEveryBrokerError/^EndTxn$' ./pipeline/worker/supervisor`,
+		full:  `AGGRUN_TEST_LONG=1 AGGRUN_ALL_CODES=1 go test -count=1 -v -run 'TestEvery.*Error' -timeout "$TIMEOUT" ./pipeline/worker/supervisor`,
 	},
 	{
 		name: "e2e-2.8", doc: "the end-to-end tests, on an embedded broker that speaks as Kafka 2.8 did", pace: alone,
-		full:     `AGGRUN_TEST_LONG=1 AGGRUN_TEST_EMBEDDED_VERSION=2.8 go test -count=1 -run TestEndToEnd ./cmd/aggrun ./pipeline/internal/command/{audit,plan,reset}`,
+		full:     `AGGRUN_TEST_LONG=1 AGGRUN_TEST_EMBEDDED_VERSION=2.8 go test -count=1 -run TestEndToEnd ./cmd/aggrun ./pipeline/command/{audit,plan,reset}`,
 		onlyFull: "e2e-real runs the same tests at each commit, and only a change of the Kafka client is likely to break them here",
 	},
 	sameSizes(check{name: "page", doc: "the page in a headless browser; PICTURES=DIR keeps pictures of it", pace: alone, needs: forPython},
@@ -232,7 +232,7 @@ var onKafka = []check{
 		onlyFull: "it needs three brokers of its own; startup/preflight tests the same rules on the embedded broker",
 	},
 	sameSizes(check{name: "export-privileges", doc: "on a real PostgreSQL, the statements that `aggrun plan` recommends are all that an export needs", pace: waiting},
-		onPostgres(390, `-run TestSurvey ./pipeline/internal/export/postgres`)),
+		onPostgres(390, `-run TestSurvey ./pipeline/export/postgres`)),
 	sameSizes(check{name: "export-released", doc: "on a real PostgreSQL, the tables that releases have exported continue from their offsets", pace: computing},
 		onPostgres(391, `-run TestReleasedExport ./cmd/aggrun`)),
 	{
@@ -411,9 +411,9 @@ var ofCode = []check{
 	sameSizes(check{name: "vet", doc: "go vet with every build tag, and gofmt changes nothing", pace: computing},
 		`go vet ./...
 			go vet -tags secure,failpoints,postgres ./cmd/aggrun
-			go vet -tags postgres ./pipeline/internal/export/postgres
+			go vet -tags postgres ./pipeline/export/postgres
 			go vet -tags purego `+withAssembly+`
-			go vet -tags sqlite ./pipeline/internal/verify/sqlcheck
+			go vet -tags sqlite ./pipeline/verify/sqlcheck
 			unformatted=$(files '*.go' | xargs gofmt -l)
 			[[ -z $unformatted ]] || { echo "not gofmt-ed: $unformatted"; exit 1; }`),
 	sameSizes(check{name: "mutants-apply", doc: "the patch of every mutant applies; run it after moving or renaming code", pace: computing},
@@ -436,12 +436,12 @@ var ofCode = []check{
 	},
 	{
 		name: "init-streams", doc: "N random streams with retries, of which the spec from aggrun init must lose no event", pace: computing,
-		full:     `AGGRUN_SEEDS=${N:-300} go test -count=1 -run TestNoEventIsLost -timeout "$TIMEOUT" ./pipeline/internal/command/initspec`,
+		full:     `AGGRUN_SEEDS=${N:-300} go test -count=1 -run TestNoEventIsLost -timeout "$TIMEOUT" ./pipeline/command/initspec`,
 		onlyFull: "test-long runs a part of them",
 	},
 	{
 		name: "otlp", doc: "millions of OTLP records, many of them damaged, against OpenTelemetry's own definitions", pace: computing, ownParts: 1,
-		full:     `AGGRUN_SEEDS=500000 go test -count=1 -timeout "$TIMEOUT" ./pipeline/internal/format/otlp`,
+		full:     `AGGRUN_SEEDS=500000 go test -count=1 -timeout "$TIMEOUT" ./pipeline/format/otlp`,
 		onlyFull: "test-long runs a part of them",
 	},
 	{
@@ -468,7 +468,7 @@ var ofCode = []check{
 	{
 		name: "fresh-seeds", doc: "N schedules of each kind whose seeds follow the date; it prints the command that repeats a failure", pace: computing, byChance: true,
 		full: `export AGGRUN_TEST_LONG=1 AGGRUN_SEEDS=0 AGGRUN_DAILY_SEEDS=${N:-2000}
-			go test -count=1 -v -run '` + simulatedTests + `|TestSchedules|TestTroubles|TestOperator' -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation/...`,
+			go test -count=1 -v -run '` + simulatedTests + `|TestSchedules|TestTroubles|TestOperator' -timeout "$TIMEOUT" ./pipeline/verify/simulation/...`,
 		onlyFull: "its verdict depends on the day, and not only on the commit",
 	},
 	{
@@ -496,7 +496,7 @@ var ofCode = []check{
 	},
 	{
 		name: "sizing", doc: "the memory of group states, quantiles, snapshots, lookup tables and spans, for the page on sizing", pace: computing, part: "measurements",
-		full:     `go test -run '^$' -bench Memory -benchtime 1x ./pipeline/internal/startup/localrun`,
+		full:     `go test -run '^$' -bench Memory -benchtime 1x ./pipeline/startup/localrun`,
 		onlyFull: "it only measures",
 	},
 	{
@@ -506,7 +506,7 @@ var ofCode = []check{
 	},
 	{
 		name: "exhaustive", doc: "every run of small schedules of the protocol, within two faults and with these SWITCHES", pace: computing, ownParts: 1,
-		full:     `AGGRUN_TEST_LONG=1 AGGRUN_EXHAUSTIVE=1 AGGRUN_SWITCHES=${SWITCHES:-} go test -count=1 -v -run TestExhaustive -timeout "$TIMEOUT" ./pipeline/internal/verify/simulation`,
+		full:     `AGGRUN_TEST_LONG=1 AGGRUN_EXHAUSTIVE=1 AGGRUN_SWITCHES=${SWITCHES:-} go test -count=1 -v -run TestExhaustive -timeout "$TIMEOUT" ./pipeline/verify/simulation`,
 		onlyFull: "it takes an hour or more; `test` tries the runs of one schedule with one fault",
 	},
 }

@@ -53,7 +53,7 @@ var violation = regexp.MustCompile(`(?m)seed \d+: .*$|\w+_test.go:\d+: .*$`)
 // The hint In names another package for that test. It is for bugs that the simulator's judges accept because the wrong
 // results carry a warning, such as those in the estimate of deleted records.
 func huntProtocol(m mutant) (hunt, error) {
-	h := hunt{pkg: cmp.Or(m.hints["In"], "pipeline/internal/verify/simulation")}
+	h := hunt{pkg: cmp.Or(m.hints["In"], "pipeline/verify/simulation")}
 	by := os.Getenv("AGGRUN_MUTANTS_BY")
 	play := func(tests string, schedules int) {
 		env := []string{"AGGRUN_STOP=1", "AGGRUN_FIRST_SEED=0", "AGGRUN_SEEDS=" + strconv.Itoa(schedules)}
@@ -82,25 +82,25 @@ func orSmallTest(simulated func(mutant) (hunt, error)) func(mutant) (hunt, error
 
 // huntSpans plays schedules of windows that another topic declares.
 func huntSpans(mutant) (hunt, error) {
-	return hunt{pkg: "pipeline/internal/verify/simulation/declared", attempts: []attempt{{"TestSchedules", []string{"AGGRUN_STOP=1", "AGGRUN_SEEDS=3000"}, violation}}}, nil
+	return hunt{pkg: "pipeline/verify/simulation/declared", attempts: []attempt{{"TestSchedules", []string{"AGGRUN_STOP=1", "AGGRUN_SEEDS=3000"}, violation}}}, nil
 }
 
 // huntMonths plays schedules with an operator. Only a violation counts, and not an event that has failed to occur.
 func huntMonths(mutant) (hunt, error) {
 	env, evidence := []string{"AGGRUN_STOP=1", "AGGRUN_SEEDS=3000"}, regexp.MustCompile(`(?m)seed \d+: .*$`)
-	return hunt{pkg: "pipeline/internal/verify/simulation/months", attempts: []attempt{{"TestOperator", env, evidence}}}, nil
+	return hunt{pkg: "pipeline/verify/simulation/months", attempts: []attempt{{"TestOperator", env, evidence}}}, nil
 }
 
 // huntChain plays schedules of two and three stages. The hint Test names another kind than TestSchedules.
 func huntChain(m mutant) (hunt, error) {
 	env := []string{"AGGRUN_STOP=1", "AGGRUN_SEEDS=5000"}
 	test := cmp.Or(m.hints["Test"], "TestSchedules")
-	return hunt{pkg: "pipeline/internal/verify/simulation/chain", attempts: []attempt{{test, env, violation}}}, nil
+	return hunt{pkg: "pipeline/verify/simulation/chain", attempts: []attempt{{test, env, violation}}}, nil
 }
 
 // huntUnique plays schedules with repeated records, unless the hints In and Test name another package and its test.
 func huntUnique(m mutant) (hunt, error) {
-	pkg, test := cmp.Or(m.hints["In"], "pipeline/internal/verify/simulation"), cmp.Or(m.hints["Test"], "TestUnique")
+	pkg, test := cmp.Or(m.hints["In"], "pipeline/verify/simulation"), cmp.Or(m.hints["Test"], "TestUnique")
 	return hunt{pkg: pkg, attempts: []attempt{{test, []string{"AGGRUN_STOP=1", "AGGRUN_SEEDS=3000"}, violation}}}, nil
 }
 
@@ -117,26 +117,26 @@ func huntClient(m mutant) (hunt, error) {
 	if test == "" {
 		return hunt{pkg: "pipeline/kafka/faults", attempts: []attempt{{"TestFaults", []string{"AGGRUN_SEEDS=40"}, threeSeeds}}}, nil
 	}
-	pkg, err := packageOf(test, "pipeline/kafka", "pipeline/internal/*/*")
+	pkg, err := packageOf(test, "pipeline/kafka", "pipeline/*/*")
 	return hunt{pkg: pkg, attempts: []attempt{{test, nil, regexp.MustCompile(regexp.QuoteMeta(says))}}}, err
 }
 
 // huntWithdrawals runs the tests of withdrawals on the embedded broker, unless the hint Test names another one there.
 func huntWithdrawals(m mutant) (hunt, error) {
 	tests := cmp.Or(m.hints["Test"], "TestWithdraw.*|TestTombstones.*")
-	return hunt{pkg: "pipeline/internal/worker/backfill", attempts: []attempt{{tests, nil, violation}}}, nil
+	return hunt{pkg: "pipeline/worker/backfill", attempts: []attempt{{tests, nil, violation}}}, nil
 }
 
 // huntExport runs all tests of the feed, which copies results to a model of the table. The statements for PostgreSQL have
 // no mutants, because only the check export runs them.
 func huntExport(mutant) (hunt, error) {
-	return hunt{pkg: "pipeline/internal/export/feed", attempts: []attempt{{"Test.*", nil, violation}}}, nil
+	return hunt{pkg: "pipeline/export/feed", attempts: []attempt{{"Test.*", nil, violation}}}, nil
 }
 
 // huntAudit runs the tests of the audit on the embedded broker, or only the one that the hint Test names.
 func huntAudit(m mutant) (hunt, error) {
 	tests := cmp.Or(m.hints["Test"], "TestEndToEndAudit.*")
-	return hunt{pkg: "pipeline/internal/command/audit", attempts: []attempt{{tests, nil, violation}}}, nil
+	return hunt{pkg: "pipeline/command/audit", attempts: []attempt{{tests, nil, violation}}}, nil
 }
 
 // packageOf returns the first package that has a test.
@@ -161,5 +161,5 @@ var casesDiffer = regexp.MustCompile(`\d+ cases .* [1-9]\d* differ`)
 // huntExpressions compares random pipelines with SQLite, which needs Python. The hint Test names another comparison.
 func huntExpressions(m mutant) (hunt, error) {
 	test := cmp.Or(m.hints["Test"], "TestAgainstSQLite")
-	return hunt{"pipeline/internal/verify/sqlcheck", "sqlite", []attempt{{test, []string{"AGGRUN_SEEDS=2000"}, casesDiffer}}}, nil
+	return hunt{"pipeline/verify/sqlcheck", "sqlite", []attempt{{test, []string{"AGGRUN_SEEDS=2000"}, casesDiffer}}}, nil
 }

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/pipeline/internal/core/stream"
-	"github.com/aggrun/aggrun/pipeline/internal/verify/allowance"
-	"github.com/aggrun/aggrun/pipeline/internal/verify/falsealarm"
-	"github.com/aggrun/aggrun/pipeline/records"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
+	"github.com/aggrun/aggrun/pipeline/format/records"
+	"github.com/aggrun/aggrun/pipeline/verify/allowance"
+	"github.com/aggrun/aggrun/pipeline/verify/falsealarm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 

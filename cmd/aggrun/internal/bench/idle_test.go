@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/embedded"
+	"github.com/aggrun/aggrun/pipeline/broker/embedded"
 )
 
 // TestStandBy checks that an idle pipeline runs until it is stopped, although it

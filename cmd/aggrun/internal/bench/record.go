@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/benchmark/nexmark"
-	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/format/codec"
 	"github.com/aggrun/aggrun/spec"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/avro"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/pipeline/codec"
+	"github.com/aggrun/aggrun/pipeline/format/codec"
 	"github.com/aggrun/aggrun/spec"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline"
-	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/pipeline/broker/results"
 )
 
 func TestArraysInLiveDisplays(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/pipeline/broker/results"
 )
 
 // This file prints results as CSV, which has a column for warnings only if some result has them. The heading comes

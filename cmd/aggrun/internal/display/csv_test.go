@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/pipeline/broker/results"
 )
 
 func resultAt(second float64, warnings ...string) *results.Record {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline"
-	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/pipeline/broker/results"
 )
 
 // LiveFields is like Live, but gives each field of a result its own line, so that topics with different fields can

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/aggrun/aggrun/pipeline"
-	"github.com/aggrun/aggrun/pipeline/results"
+	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/spec"
 )
 

@@ -1,9 +1,0 @@
-package avro
-
-import (
-	"github.com/aggrun/aggrun/pipeline/internal/format"
-	"github.com/aggrun/aggrun/spec"
-)
-
-// Load parses the schema file of a source.
-func Load(f spec.SchemaFile) (*format.Schema, error) { return ParseSchema(string(f.Content)) }

@@ -1,0 +1,35 @@
+package member
+
+import (
+	"testing"
+
+	"github.com/aggrun/aggrun/pipeline/core/assign"
+)
+
+// Members are listed in the order in which they were loaded. want has a letter for each version.
+func TestNameVersions(t *testing.T) {
+	f := func(want string, versions ...version) {
+		t.Helper()
+		members := make([]assign.Member, len(versions))
+		for i := range members {
+			members[i].Loaded = int64(i)
+		}
+		named := nameVersions(members, versions)
+		for i, m := range members {
+			for j, other := range members {
+				if (m.Version == other.Version) != (want[i] == want[j]) {
+					t.Errorf("%s: members %d and %d have %q and %q", want, i, j, m.Version, other.Version)
+				}
+			}
+			if got := named[m.Version].Version; got != versions[i].Version {
+				t.Errorf("%s: member %d would be told the fingerprint %q, and not its own", want, i, got)
+			}
+		}
+	}
+	released, first, second := version{Version: "f"}, version{"f", []uint32{1}}, version{"f", []uint32{2}}
+	f("ab", first, second)
+	f("aa", released, first)
+	f("aa", first, released)
+	f("abb", first, second, released)
+	f("ab", version{Version: "g"}, first)
+}
