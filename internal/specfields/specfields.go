@@ -121,7 +121,7 @@ func IsSet(p spec.Pipeline, path string) bool {
 const defaultMaxReplay = 50_000_000
 
 // SetsMaxReplay reports whether max_replay is the user's. The default is a weaker limit than the same number
-// written out: see planner.Opened.LimitsReplay.
+// written out: see planner.Plan.LimitsReplay.
 func SetsMaxReplay(p spec.Pipeline) bool {
 	return p.MaxReplay != defaultMaxReplay || IsSet(p, "max_replay")
 }

@@ -14,7 +14,7 @@ import (
 // cluster. size is one of a plan's Sizes. The options and the report are internal types, so Explain is meant for aggrun's
 // own commands.
 func Explain(ctx context.Context, cfg Config, size *planner.Plan, o explainapi.Options) (explainapi.Report, error) {
-	size = planner.Open(size).Alone()[0]
+	size = size.Alone()[0]
 	e, err := explain.New(size, o)
 	if err != nil {
 		return explainapi.Report{}, err

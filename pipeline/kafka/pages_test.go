@@ -39,7 +39,7 @@ func TestWindowsInPages(t *testing.T) {
 			t.Fatal(err)
 		}
 		all := w.Texts(name)
-		if letters := w.Texts(planner.Open(plan).DeadLetter()); reports[0].Results != int64(len(all)) || !slices.Contains(letters, " {") {
+		if letters := w.Texts(plan.DeadLetter()); reports[0].Results != int64(len(all)) || !slices.Contains(letters, " {") {
 			t.Errorf("%s: %d results are reported and %d written; dead letters %q", name, reports[0].Results, len(all), letters)
 		}
 		return all

@@ -88,7 +88,7 @@ func addToBacklog(backlog *stages.Backlog, r *kgo.Record, writer *planner.Plan) 
 	if writer != nil {
 		end, isOwn := records.WindowEnd(r, writer.Spec.Identity())
 		shard := records.ShardOf(r) // Earlier releases did not write this header.
-		if isOwn && (shard != "" || !planner.Open(writer).ByPartition()) {
+		if isOwn && (shard != "" || !writer.ByPartition()) {
 			backlog.AddResult(stages.Result{
 				Offset: r.Offset, Time: r.Timestamp.UnixNano(), WindowEnd: end,
 				Shard: shard, Backfilled: records.BackfillMark(r) != nil,

@@ -29,7 +29,7 @@ const (
 // MayBeUnordered reports whether the last result in a sink of the plan need not be the latest. Under
 // shard: partition, shards share a sink and do not wait for each other. The plan's own shard does not
 // tell: an earlier version, or another pipeline with the same groups, may have written the results.
-func MayBeUnordered(plan *planner.Plan) bool { return planner.Open(plan).MayShardByPartition() }
+func MayBeUnordered(plan *planner.Plan) bool { return plan.MayShardByPartition() }
 
 // LastWindows returns the end of the latest window of which a sink has a result of the plan's pipeline,
 // ns. Sinks without one are left out. trimmed lists those of them that have lost records.
@@ -202,7 +202,7 @@ func (s *search) narrow(logs Logs) error {
 	since := map[stream.Partition]int64{}
 	for id := range s.left {
 		if end, found := s.latest[id.Topic]; found && s.unordered != nil {
-			windows := planner.Open(s.unordered.SizeOf(id.Topic)).Windows
+			windows := s.unordered.SizeOf(id.Topic).Windows
 			since[id] = max(0, windows.EarliestOpenStart(end)-int64(time.Millisecond)) // timestamps are rounded down
 		}
 	}

@@ -31,7 +31,7 @@ const mostShardResults = 1_000_000
 // too far back to be read. Results of other pipelines count too. So a shard may skip a window, but it never writes
 // one twice. warn, which may be nil, gets a finding for each sink in which that can happen.
 func (c *Client) ByShard(ctx context.Context, plan *planner.Plan, latest map[string]int64, warn func(finding.Finding)) (map[string]int64, error) {
-	if !planner.Open(plan).ByPartition() || len(latest) == 0 {
+	if !plan.ByPartition() || len(latest) == 0 {
 		return latest, nil
 	}
 	s := shardSearch{plan: plan, latest: latest, written: map[string]int64{}, reached: map[string]bool{}}
@@ -149,7 +149,7 @@ func offsetsIn(all Ranges) (n int64) {
 // lastEndOf returns the latest end that the window of a result with a timestamp can have. No result has a
 // timestamp before its window. Sessions and spans have no fixed size, and end at most their reach later.
 func (s *shardSearch) lastEndOf(sink string, timestamp int64) int64 {
-	windows := planner.Open(s.plan.SizeOf(sink)).Windows
+	windows := s.plan.SizeOf(sink).Windows
 	return windows.LastEnd(windows.Pane(timestamp)) + windows.Reach
 }
 

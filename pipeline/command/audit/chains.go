@@ -50,7 +50,7 @@ type chains struct {
 func findChains(loaded []*planner.Plan, now time.Time) chains {
 	c := chains{linksTo: map[*planner.Plan][]link{}, reactions: map[sinkOfSize][]link{}, unsafe: map[*planner.Plan]string{}}
 	for i, reader := range loaded {
-		for _, topic := range planner.Open(reader).Named() {
+		for _, topic := range reader.NamedTopics() {
 			writers := stages.ResultWriters(topic, loaded)
 			for _, writer := range writers {
 				closesCycle := !slices.Contains(loaded[:i], writer)
@@ -93,7 +93,7 @@ func (c chains) whyUnsafe(plan *planner.Plan) string {
 	if isKnown {
 		return reason
 	}
-	if names := planner.UnsafeToRepair(planner.Open(plan)); len(names) > 0 {
+	if names := planner.UnsafeToRepair(plan); len(names) > 0 {
 		reason = "Pipeline " + plan.Spec.Name + " has " + words.List(names, 5) + ", which " + words.Choose(len(names), "is", "are") +
 			" not known to be safe to compute again. Some results depend on records outside their windows, which may have " +
 			"expired. Others can be spoilt if a late record arrives, or a lookup table is edited, after this audit."
@@ -193,7 +193,7 @@ func (a *audit) revisedWindows(l link, period engine.Gap) engine.Gap {
 			period.To = max(period.To, audited.needed.lastEnd)
 		}
 	}
-	windows := planner.Open(l.Reader)
+	windows := l.Reader
 	revised := engine.Gap{From: windows.Pane(period.From), To: min(windows.Ceil(period.To), windows.Pane(a.summary.Began.UnixNano()))}
 	if revised.From >= revised.To {
 		return engine.Gap{}

@@ -32,7 +32,7 @@ func (t *storedTable) isFormerSink(sink []byte) bool {
 func (s *size) judgeFormerRow(ctx context.Context, t *storedTable, found *row) error {
 	c := s.rowAlone(t.Sinks[0], found)
 	isClosed, _ := s.dry.Covers(c.Result)
-	if !isClosed || c.sink.hidden != nil || s.sizeOfRow(found) != s.plan.Plan {
+	if !isClosed || c.sink.hidden != nil || s.sizeOfRow(found) != s.plan {
 		return nil
 	}
 	origin := "The row is from the sink " + string(found.Sink) + ", which the pipeline no longer has, so nothing replaces it."
@@ -46,6 +46,6 @@ func (s *size) judgeFormerRow(ctx context.Context, t *storedTable, found *row) e
 // sizeOfRow returns the size of the pipeline that has the window of a row, or else its first size.
 func (s *size) sizeOfRow(r *row) *planner.Plan {
 	sizes := slices.DeleteFunc(slices.Clone(s.Loaded), func(size *planner.Plan) bool { return size.Spec.Name != s.plan.Spec.Name })
-	i := slices.IndexFunc(sizes, func(size *planner.Plan) bool { return planner.Open(size).StartOf(r.End) == r.Start })
+	i := slices.IndexFunc(sizes, func(size *planner.Plan) bool { return size.StartOf(r.End) == r.Start })
 	return sizes[max(i, 0)]
 }

@@ -78,7 +78,7 @@ func (a *audit) sourceOf(link stages.Link) string {
 // needBackfill notes that a result of a sink is wrong in Kafka.
 func (s *size) needBackfill(k *sink, window engine.Gap) *change {
 	k.wrongWindows[window] = true
-	needed := s.include(k.needed, s.plan.Plan, window)
+	needed := s.include(k.needed, s.plan, window)
 	needed.results++
 	return needed
 }
@@ -87,9 +87,8 @@ func (s *size) needBackfill(k *sink, window engine.Gap) *change {
 func (a *audit) include(b *neededBackfill, plan *planner.Plan, window engine.Gap) *change {
 	var period engine.Gap
 	if plan.Spec.Window.Kind() == spec.KindClock {
-		windows := planner.Open(plan)
-		period.From = windows.Pane(window.From)
-		period.To = max(windows.Ceil(window.To), windows.LastEnd(period.From))
+		period.From = plan.Pane(window.From)
+		period.To = max(plan.Ceil(window.To), plan.LastEnd(period.From))
 	} else {
 		// A backfill writes all sessions that overlap its range, so that stays within the range of the audit.
 		audited := a.askedTimes()

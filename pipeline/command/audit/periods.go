@@ -49,7 +49,7 @@ func (s *size) reportPeriods() error {
 		}
 	}
 	if through := s.dry.SkippedThrough(); through != stream.None && s.From.IsZero() {
-		s.note("The windows before " + flagValue(s.plan.Plan, through) + " were left out, because the pipeline has skipped them " +
+		s.note("The windows before " + flagValue(s.plan, through) + " were left out, because the pipeline has skipped them " +
 			"when it started. To check them too, give --from a time.")
 	}
 	if len(quiet) > 0 {
@@ -109,7 +109,7 @@ func (s *size) noteStraddlers(flag string, bound time.Time) {
 		if s.plan.StartOf(end) == start {
 			format = "The window from %s to %s straddles %s, and was not checked."
 		}
-		s.note(fmt.Sprintf(format, flagValue(s.plan.Plan, start), flagValue(s.plan.Plan, end), flag))
+		s.note(fmt.Sprintf(format, flagValue(s.plan, start), flagValue(s.plan, end), flag))
 	case spec.KindSpans:
 		s.note("Any span that straddles " + flag + " was not checked.")
 	default:

@@ -228,7 +228,7 @@ func (a *audit) listBackfill(plan *planner.Plan, r repair) {
 	if r.kind == needsReview && r.results > 0 {
 		reasons = append(reasons, "The backfill would change "+words.Plural(r.results, "result")+".")
 	}
-	if planner.Open(plan).FollowsAcross {
+	if plan.FollowsAcross {
 		reasons = append(reasons, "A late sample moves growth between neighbouring windows. If the windows before "+from+
 			" or after "+to+" differ too, this backfill alone loses that growth or counts it twice. `"+
 			commands.Audit("", "", completeFrom...)+"` finds all of them.")

@@ -236,7 +236,7 @@ func (s *size) describeRun() {
 			s.note(fmt.Sprintf(format, words.Plural(n, "result")))
 		}
 	}
-	noteCount(s.expired, "The windows up to "+flagValue(s.plan.Plan, s.expiredThrough)+" were not checked in full, "+
+	noteCount(s.expired, "The windows up to "+flagValue(s.plan, s.expiredThrough)+" were not checked in full, "+
 		"because they are so old that Kafka has probably deleted %s.")
 	noteCount(s.onlyInTable, "Only the table was compared for %s that Kafka may have deleted.")
 	noteCount(s.foreign, "The audit has ignored %s of other pipelines in the sink.")
@@ -256,8 +256,8 @@ func (s *size) describeUnseenWarnings(ctx context.Context) error {
 			}
 		}
 		if isListed := s.report.Rejected[warning.String()] > 0; unseen != (engine.Gap{}) && !isListed {
-			s.require(finding.Code(warning.String()), "Results may be missing between "+flagValue(s.plan.Plan, unseen.From)+" and "+
-				flagValue(s.plan.Plan, unseen.To)+" in windows that have none to carry a warning, because "+stream.CauseOf(warning)+".")
+			s.require(finding.Code(warning.String()), "Results may be missing between "+flagValue(s.plan, unseen.From)+" and "+
+				flagValue(s.plan, unseen.To)+" in windows that have none to carry a warning, because "+stream.CauseOf(warning)+".")
 		}
 	}
 	return err
@@ -324,7 +324,7 @@ func (s *size) listRejected() {
 // conclude completes the report, and returns it.
 func (s *size) conclude() *auditapi.Size {
 	if s.reader != "" {
-		s.note("Its range is from " + flagValue(s.plan.Plan, s.times.From) + " to " + flagValue(s.plan.Plan, s.times.To) +
+		s.note("Its range is from " + flagValue(s.plan, s.times.From) + " to " + flagValue(s.plan, s.times.To) +
 			", because the results of " + s.reader + " depend on these times.")
 	}
 	if s.isAsked && s.times.From == s.askedTimes().From {

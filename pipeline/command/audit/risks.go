@@ -119,7 +119,7 @@ func (s *size) addRisk(r *stream.Result, found risk, detail string) {
 // timesIn is backfill.TimesIn, but never empty. If the spec no longer has sessions, a stored one of a single record
 // would have no length.
 func (s *size) timesIn(r *stream.Result) engine.Gap {
-	times := backfill.TimesIn(s.plan.Plan, r)
+	times := backfill.TimesIn(s.plan, r)
 	times.To = max(times.To, times.From+1)
 	return times
 }
@@ -260,7 +260,7 @@ func (s *size) firstLostNumber(fields []string, stored, computed auditapi.Values
 	for _, field := range fields {
 		was := resultvalues.Field{Name: field, Value: resultvalues.Value{Text: []byte(before[field])}}
 		_, notNumber := strconv.ParseFloat(before[field], 64)
-		hadNumbers := notNumber == nil || resultvalues.IsArray(s.plan.Plan, was)
+		hadNumbers := notNumber == nil || resultvalues.IsArray(s.plan, was)
 		hasValue := after[field] != "" && after[field] != "null"
 		if hadNumbers && !hasValue && !s.mayBeOfOneValue(field) {
 			return field, true

@@ -93,7 +93,7 @@ func (s *size) compareColumns(c *comparison, expected []resultvalues.Field) {
 		case i >= 0 && c.row.Values[i] != nil:
 			isCompared[i] = true
 			s.tables.compareValue(c, f, i)
-		case f.Text == nil, c.stored == nil && resultvalues.IsBlank(s.plan.Plan, f):
+		case f.Text == nil, c.stored == nil && resultvalues.IsBlank(s.plan, f):
 		case i < 0 && c.stored == nil && !t.exported.Written[table.ColumnName(f.Name)]:
 			c.gained = append(c.gained, f.Name)
 		default:
@@ -103,7 +103,7 @@ func (s *size) compareColumns(c *comparison, expected []resultvalues.Field) {
 	// The other columns of the spec have to be empty. The user may have filled in one that is newer than the result.
 	for i, name := range t.exported.Columns {
 		inRow := resultvalues.Field{Name: name, Value: resultvalues.Value{Text: c.row.Values[i]}}
-		if isCompared[i] || resultvalues.IsBlank(s.plan.Plan, inRow) || slices.Contains(c.gained, name) {
+		if isCompared[i] || resultvalues.IsBlank(s.plan, inRow) || slices.Contains(c.gained, name) {
 			continue
 		}
 		if _, isOfSpec := c.sink.target.Layout.ColumnOf(name); isOfSpec {

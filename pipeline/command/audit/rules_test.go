@@ -224,8 +224,8 @@ func TestPeriodOfABackfill(t *testing.T) {
 	f := func(window string, stored, want engine.Gap) {
 		t.Helper()
 		s := sizeOf(t, window, hours(24, 72))
-		needed := s.backfillOf(s.plan.Plan, "in")
-		s.include(needed, s.plan.Plan, stored)
+		needed := s.backfillOf(s.plan, "in")
+		s.include(needed, s.plan, stored)
 		for got := range needed.wrong {
 			wantPeriod(t, window, got, want)
 		}

@@ -105,9 +105,8 @@ func (a *audit) askedTimes() engine.Gap {
 
 // timesOfWindows returns the part of a range that the windows within it cover, or zero if there are none.
 func timesOfWindows(plan *planner.Plan, times engine.Gap) engine.Gap {
-	windows := planner.Open(plan)
-	covered := engine.Gap{From: windows.Ceil(times.From), To: windows.Pane(times.To)}
-	if windows.LastEnd(covered.From) > covered.To {
+	covered := engine.Gap{From: plan.Ceil(times.From), To: plan.Pane(times.To)}
+	if plan.LastEnd(covered.From) > covered.To {
 		return engine.Gap{}
 	}
 	return covered
@@ -119,12 +118,12 @@ func (a *audit) timesThatDecide(ctx context.Context, plan *planner.Plan, own *sc
 	if plan.Spec.Window.Kind() == spec.KindSessions && isBounded {
 		own.inputs, err = a.timesOfSessions(ctx, plan, own.times)
 	}
-	return withCarriedWindow(planner.Open(plan), own.inputs), err
+	return withCarriedWindow(plan, own.inputs), err
 }
 
 // withCarriedWindow adds the window before a period if the results of a plan continue from it. max_gap can be years, so whatever
 // is earlier still is trusted.
-func withCarriedWindow(plan planner.Opened, period engine.Gap) engine.Gap {
+func withCarriedWindow(plan *planner.Plan, period engine.Gap) engine.Gap {
 	if plan.Carries {
 		period.From = plan.StartOf(period.From)
 	}
@@ -163,7 +162,7 @@ func (a *audit) widen(l link, times engine.Gap) {
 	if mayCountAtEnd(l.Link) {
 		times.From--
 	}
-	if writer := planner.Open(l.Writer); l.Writer.Spec.Window.Kind() != spec.KindSessions { // A session need only overlap a range.
+	if writer := l.Writer; l.Writer.Spec.Window.Kind() != spec.KindSessions { // A session need only overlap a range.
 		times = engine.Gap{From: writer.EarliestOpenStart(times.From), To: writer.EndOfLastStartedBefore(times.To) + writer.Reach}
 	}
 	times.To = min(times.To, a.summary.Began.UnixNano())
@@ -226,5 +225,5 @@ func (s *size) askedPartOf(period engine.Gap) engine.Gap {
 	case s.reader == "":
 		return period
 	}
-	return timesOfWindows(s.plan.Plan, engine.Gap{From: max(period.From, asked.From), To: min(period.To, asked.To)})
+	return timesOfWindows(s.plan, engine.Gap{From: max(period.From, asked.From), To: min(period.To, asked.To)})
 }

@@ -22,7 +22,7 @@ import (
 type size struct {
 	*audit
 	*scope
-	plan    planner.Opened  // the live one
+	plan    *planner.Plan   // the live one
 	allowed stream.Warnings // those that the user accepts
 	report  *auditapi.Size
 
@@ -82,7 +82,7 @@ func (a *audit) newSize(plan *planner.Plan) *size {
 		audit:     a,
 		displaced: map[stream.ResultID][]*extraResult{},
 		scope:     a.scopes[plan],
-		plan:      planner.Open(plan),
+		plan:      plan,
 		report:    describe(plan),
 		sinks:     map[string]*sink{},
 		gained:    map[string]bool{},
@@ -145,7 +145,7 @@ func (s *size) run(ctx context.Context) error {
 	for _, k := range s.sinks {
 		s.confirm(k)
 		k.isRevising = isRevising
-		k.needed.computed[s.plan.Plan] = computed
+		k.needed.computed[s.plan] = computed
 		k.needed.changedSettings = append(k.needed.changedSettings, changedSettings...)
 	}
 	return s.listStatements(ctx)
@@ -153,20 +153,20 @@ func (s *size) run(ctx context.Context) error {
 
 // locate prepares the dry run.
 func (s *size) locate(ctx context.Context) (err error) {
-	if s.source, err = s.Prepare(ctx, s.plan.Plan); err != nil {
+	if s.source, err = s.Prepare(ctx, s.plan); err != nil {
 		return err
 	}
 	s.ofComputed = resultvalues.NewDecoder(s.source.ComputedSchemas)
 	s.ofStored = resultvalues.NewDecoder(s.source.StoredSchemas)
 	for _, shared := range s.source.Topics.BySink() {
 		output, _ := s.source.Serde.Output(shared[0].Name) // The checks have refused topics whose names clash.
-		k := &sink{target: table.Targets(s.plan.Plan, shared[0].Name, output)[0]}
+		k := &sink{target: table.Targets(s.plan, shared[0].Name, output)[0]}
 		k.asInput = &asInput{wrongWindows: map[engine.Gap]bool{}, computableFrom: warned.Farthest, lastEstimatedStart: stream.None}
-		k.needed = s.backfillOf(s.plan.Plan, shared[0].Name)
+		k.needed = s.backfillOf(s.plan, shared[0].Name)
 		k.oldWindows = map[engine.Gap]bool{}
 		k.renewedWindows = map[engine.Gap]bool{}
 		k.counts.Sink = k.target.Sink
-		k.ofSize = sinkOfSize{s.plan.Plan, k.target.Sink}
+		k.ofSize = sinkOfSize{s.plan, k.target.Sink}
 		s.sinks[k.target.Sink] = k
 		s.report.Sinks = append(s.report.Sinks, &k.counts)
 		s.audited[k.ofSize] = k.asInput

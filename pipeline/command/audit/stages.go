@@ -66,7 +66,7 @@ func (in *wrongInputs) concern(r *stream.Result) bool {
 
 // findWrongInputs collects what the audits of the earlier stages have found, and what these stages have revised.
 func (s *size) findWrongInputs(ctx context.Context) error {
-	for _, l := range s.chains.linksTo[s.plan.Plan] {
+	for _, l := range s.chains.linksTo[s.plan] {
 		link := l.Link
 		name := l.to.name
 		period, hasWindows := s.kafka.Periods[name]
@@ -129,7 +129,7 @@ func mayCountAtEnd(link stages.Link) bool {
 
 // holdsWindowStart reports whether a field of a pipeline's results is exactly the start of their window.
 func holdsWindowStart(field string, writer *planner.Plan) bool {
-	for i, a := range planner.Open(writer).Aggregates {
+	for i, a := range writer.Aggregates {
 		if writer.Spec.Aggregates[i].Name == field {
 			return planner.SoleFunction(a) == "window_start"
 		}
@@ -139,7 +139,7 @@ func holdsWindowStart(field string, writer *planner.Plan) bool {
 
 // findRevised returns the windows of an earlier stage around a period in which its sink lacks the latest version of a result.
 func (s *size) findRevised(ctx context.Context, link stages.Link, period engine.Gap) (revised []engine.Gap, err error) {
-	writer := planner.Open(link.Writer)
+	writer := link.Writer
 	if writer.Spec.Updates.Revise == 0 {
 		return nil, nil
 	}
@@ -218,8 +218,8 @@ func (s *size) concludeOfInputs(k *sink, window engine.Gap) conclusion {
 	// What the corrected inputs will change is not known yet. They may remove a result, and unless each record counts only
 	// in its own window, they may change other windows.
 	s.needBackfill(k, window).withdraws = true
-	if !stages.IsTumbling(s.plan.Plan) || s.plan.Carries {
-		s.include(k.needed, s.plan.Plan, engine.Gap{From: s.times.From, To: s.plan.Pane(s.times.To)})
+	if !stages.IsTumbling(s.plan) || s.plan.Carries {
+		s.include(k.needed, s.plan, engine.Gap{From: s.times.From, To: s.plan.Pane(s.times.To)})
 	}
 	return conclusion{verdict: auditapi.Different, reason: reason}
 }

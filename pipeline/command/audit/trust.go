@@ -51,7 +51,7 @@ func (s *size) assessInputs() {
 	}
 	for _, topic := range s.dry.ResultTopics() {
 		k := s.sinks[s.plan.Sink(topic)]
-		hasTimeField := stages.HasTimeField(s.plan.Plan, topic)
+		hasTimeField := stages.HasTimeField(s.plan, topic)
 		links := slices.DeleteFunc(s.chains.inputsOf(k.ofSize), func(l link) bool { return l.Topic != topic })
 		isShared := len(links) == 1 && s.audited[links[0].from] != nil && s.audited[links[0].from].hasOtherWriter
 		if knowsWriters := len(links) > 0 && !isShared; knowsWriters {
@@ -61,7 +61,7 @@ func (s *size) assessInputs() {
 			continue
 		}
 		s.listTrusted(topic, nil, hasTimeField)
-		if !stages.ReadsPlainly(s.plan.Plan, topic) {
+		if !stages.ReadsPlainly(s.plan, topic) {
 			k.needed.addRisk(readsUnknownStage, s.times, topic)
 		}
 		for _, eventTime := range s.dry.RewrittenInputs(topic) {

@@ -44,7 +44,7 @@ func (a *audit) reads(plan *planner.Plan, topic string) bool {
 }
 
 func declaresWindows(plan *planner.Plan, topic string) bool {
-	spans := planner.Open(plan).Spans
+	spans := plan.Spans
 	return spans != nil && spans.Topic == topic
 }
 
@@ -57,7 +57,7 @@ func (s *size) awaitTransactions(ctx context.Context) error {
 	})
 	for _, id := range open {
 		for name, k := range s.sinks {
-			if declaresWindows(s.plan.Plan, id.Topic) || name == s.plan.Sink(id.Topic) {
+			if declaresWindows(s.plan, id.Topic) || name == s.plan.Sink(id.Topic) {
 				k.hidden = append(k.hidden, id)
 			}
 		}
@@ -81,7 +81,7 @@ func (s *size) reportUnwritten() error {
 			return slices.ContainsFunc(topic.Partitions, func(id stream.Partition) bool { return s.marks[id] > 0 })
 		})
 		if hasRecords {
-			s.backfillOf(s.plan.Plan, shared[0].Name).addRisk(isUnaudited, s.times, "")
+			s.backfillOf(s.plan, shared[0].Name).addRisk(isUnaudited, s.times, "")
 		}
 		if !hasRecords || s.To.IsZero() || !s.isAsked {
 			for _, topic := range shared {

@@ -133,7 +133,7 @@ func (s *size) concludeAgainstSource(c *comparison) conclusion {
 	}
 	// Only a backfill from early enough reads a record that was dated ahead, and so can count it or clear its warning.
 	if c.storedWarnings().Has(stream.FutureRecords) && !c.Warnings.Has(stream.FutureRecords) || s.dry.HadRowsAhead(c.Result) {
-		s.include(c.sink.needed, s.plan.Plan, engine.Gap{From: s.times.From, To: c.End})
+		s.include(c.sink.needed, s.plan, engine.Gap{From: s.times.From, To: c.End})
 	}
 	if c.mayHaveExpired && c.row != nil {
 		return conclusion{verdict: auditapi.Different, reason: reasonOnlyRow}

@@ -67,12 +67,12 @@ type account struct {
 
 func newAccount(s *localrun.Stage, topic string) *account {
 	a := &account{latest: stream.None, conversions: conversions.New(s.Plan), hasValue: map[string]bool{}}
-	if i, _ := s.Plan.SourceOf(topic); s.Topics[topic] > 0 && planner.Open(s.Plan).Sources[i].Where != nil {
-		a.where = planner.Open(s.Plan).Sources[i].NewDeriver()
+	if i, _ := s.Plan.SourceOf(topic); s.Topics[topic] > 0 && s.Plan.Sources[i].Where != nil {
+		a.where = s.Plan.Sources[i].NewDeriver()
 	}
 	if i, _ := s.Plan.SourceOf(topic); s.Topics[topic] > 0 {
-		a.repeated.source = planner.Open(s.Plan).Sources[i]
-		a.absent = planner.Open(s.Plan).ReadFields(i)
+		a.repeated.source = s.Plan.Sources[i]
+		a.absent = s.Plan.ReadFields(i)
 		a.columns = s.Plan.NewLayout(i).Columns
 	}
 	return a
@@ -87,7 +87,7 @@ func (r *run) isUnfitAt(offset int64) bool { return r.isUnfit[offset-r.batch[0].
 // allDismiss reports whether every pipeline that reads the lines dismisses the record at an offset.
 func (r *run) allDismiss(offset int64) bool {
 	return !slices.ContainsFunc(r.rig.Stages, func(s *localrun.Stage) bool {
-		return s.Topics[r.Topic] > 0 && !planner.Open(s.Plan).Dismisses(stream.Partition{Topic: r.Topic}, offset)
+		return s.Topics[r.Topic] > 0 && !s.Plan.Dismisses(stream.Partition{Topic: r.Topic}, offset)
 	})
 }
 
@@ -98,7 +98,7 @@ func (r *run) onBatch(s *localrun.Stage, b *stream.Batch, closed int64) {
 	if b.Partition.Topic != r.Topic {
 		return
 	}
-	a, windows := r.accounts[s], planner.Open(s.Plan).Windows
+	a, windows := r.accounts[s], s.Plan.Windows
 	a.noteValues(b)
 	var passes []float64
 	if a.where != nil && len(b.Offsets) > 0 {
@@ -131,7 +131,7 @@ func (r *run) onBatch(s *localrun.Stage, b *stream.Batch, closed int64) {
 	for _, bad := range b.Bad {
 		if bad.LeftOut {
 			a.filtered.add(r.lineOf(bad.Offset))
-		} else if planner.Open(s.Plan).Dismisses(b.Partition, bad.Offset) {
+		} else if s.Plan.Dismisses(b.Partition, bad.Offset) {
 			a.dismissed.add(r.lineOf(bad.Offset))
 		}
 	}

@@ -30,14 +30,14 @@ func (a *account) noteValues(b *stream.Batch) {
 func (a *account) constants(plan *planner.Plan, topic string) (found []finding.Finding) {
 	source, _ := plan.SourceOf(topic)
 	for i := 0; i < len(a.absent) && a.latest != stream.None; i++ {
-		found = append(found, planner.ConstantWarning(planner.Open(plan), source, a.absent[i])...)
+		found = append(found, planner.ConstantWarning(plan, source, a.absent[i])...)
 	}
 	return found
 }
 
 // cutArrays notes the elements that ranges leave out of the first lines.
 func (r *run) cutArrays(s *localrun.Stage) []finding.Finding {
-	plan := planner.Open(s.Plan)
+	plan := s.Plan
 	source, _ := s.Plan.SourceOf(r.Topic)
 	if s.Topics[r.Topic] == 0 || !planner.HasRanges(plan, source) {
 		return nil

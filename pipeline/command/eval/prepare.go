@@ -94,7 +94,7 @@ func sourceTopics(plans []*planner.Plan) (names, patterns []string) {
 
 // errNoReader explains that the topic of --topic is no source of the plans.
 func (r *run) errNoReader(plans []*planner.Plan) error {
-	if slices.ContainsFunc(plans, func(p *planner.Plan) bool { return planner.Open(p).Declares(r.Topic) }) {
+	if slices.ContainsFunc(plans, func(p *planner.Plan) bool { return p.Declares(r.Topic) }) {
 		return fmt.Errorf("--topic: %s is the topic of window.from, so pass the file with its records to --spans", r.Topic)
 	}
 	names, patterns := sourceTopics(plans)

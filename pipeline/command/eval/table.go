@@ -193,5 +193,5 @@ func (r *run) noteTable() {
 
 func (r *run) needsTimeOfDay(s *localrun.Stage) bool {
 	source, _ := s.Plan.SourceOf(r.Topic)
-	return s.Topics[r.Topic] > 0 && planner.Open(s.Plan).NeedsTimeOfDay(source)
+	return s.Topics[r.Topic] > 0 && s.Plan.NeedsTimeOfDay(source)
 }

@@ -28,7 +28,7 @@ func (r *run) warnOfYears(s *localrun.Stage, values [][]byte) {
 		return
 	}
 	i, _ := s.Plan.SourceOf(r.Topic)
-	source := planner.Open(s.Plan).Sources[i]
+	source := s.Plan.Sources[i]
 	mayReadSyslog := source.Stamps != planner.Absent && slices.ContainsFunc(values, hasYearlessTime)
 	if !mayReadSyslog && !planner.TimeLacksYear(source) {
 		return

@@ -24,7 +24,7 @@ import (
 
 // reader decodes records outside the engine.
 type reader struct {
-	plan    planner.Opened
+	plan    *planner.Plan
 	decoder *records.Decoder
 	buffer  records.Buffer
 }
@@ -32,7 +32,7 @@ type reader struct {
 func (e *Explainer) newReader(plan *planner.Plan) *reader {
 	serde := e.source.Schemas.TrialOf(plan, slog.New(slog.DiscardHandler))
 	serde.Count = e.source.Cluster.CountPartitions
-	r := &reader{plan: planner.Open(plan), decoder: serde.NewDecoder()}
+	r := &reader{plan: plan, decoder: serde.NewDecoder()}
 	r.buffer.Reserve(backfill.RecordsPerBatch)
 	return r
 }

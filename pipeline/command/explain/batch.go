@@ -14,7 +14,7 @@ import (
 // batch is a batch whose derived fields have been evaluated.
 type batch struct {
 	*stream.Batch
-	plan    planner.Opened
+	plan    *planner.Plan
 	source  *planner.Source
 	deriver *planner.Deriver
 	named   []planner.RowValue
@@ -22,7 +22,7 @@ type batch struct {
 	group   []stream.GroupValue // the memory of groupOf
 }
 
-func newBatch(plan planner.Opened, b *stream.Batch, source int, deriver *planner.Deriver) *batch {
+func newBatch(plan *planner.Plan, b *stream.Batch, source int, deriver *planner.Deriver) *batch {
 	return &batch{
 		Batch:   b,
 		plan:    plan,

@@ -22,7 +22,7 @@ func TestExamplesHavePlansForGroups(t *testing.T) {
 		for _, p := range loaded.Pipelines {
 			plan, err := planner.Compile(p, planner.Options{})
 			if err == nil {
-				_, err = planner.Open(plan).GroupsAlone()
+				_, err = plan.GroupsAlone()
 			}
 			if err != nil {
 				t.Errorf("%s: %v", path, err)

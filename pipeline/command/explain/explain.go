@@ -33,7 +33,7 @@ import (
 // Explainer explains one window.
 type Explainer struct {
 	explainapi.Options
-	plan     planner.Opened
+	plan     *planner.Plan
 	kind     spec.WindowKind
 	selector *selector
 	window   window // It is zero until it is known.
@@ -52,7 +52,7 @@ type Explainer struct {
 func New(plan *planner.Plan, o explainapi.Options) (e *Explainer, err error) {
 	e = &Explainer{
 		Options:   o,
-		plan:      planner.Open(plan),
+		plan:      plan,
 		kind:      plan.Spec.Window.Kind(),
 		owners:    map[owner]bool{},
 		fields:    map[string]*groupFields{},

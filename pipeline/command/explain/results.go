@@ -56,7 +56,7 @@ func (e *Explainer) compare(ctx context.Context, samples sampleSizes) ([]explain
 		Explainer:  e,
 		ofComputed: resultvalues.NewDecoder(e.source.ComputedSchemas),
 		ofStored:   resultvalues.NewDecoder(e.source.StoredSchemas),
-		layout:     table.LayoutOf(e.plan.Plan, nil),
+		layout:     table.LayoutOf(e.plan, nil),
 		samples:    samples,
 	}
 	for _, computed := range e.results {
@@ -94,7 +94,7 @@ func (c *comparer) addComputed(ctx context.Context, computed backfill.Computed, 
 	}
 	var found published.Difference
 	if stored != nil {
-		target := &table.Target{Sink: computed.Sink, Plan: c.plan.Plan, Layout: c.layout}
+		target := &table.Target{Sink: computed.Sink, Plan: c.plan, Layout: c.layout}
 		if found, err = published.Compare(ctx, target, computed.Record, c.ofComputed, stored, c.ofStored); err != nil {
 			return err
 		}
@@ -254,7 +254,7 @@ func (c *comparer) sideBySide(
 		sides[side] = map[string]resultvalues.Value{}
 		for _, f := range fields {
 			sides[side][f.Name] = f.Value
-			if !slices.Contains(inHeading, f.Name) && !isNamed[f.Name] && !resultvalues.IsBlank(c.plan.Plan, f) {
+			if !slices.Contains(inHeading, f.Name) && !isNamed[f.Name] && !resultvalues.IsBlank(c.plan, f) {
 				isNamed[f.Name] = true
 				names = append(names, f.Name)
 			}

@@ -32,7 +32,7 @@ type condition struct {
 	ofSpan bool
 }
 
-func newSelector(plan planner.Opened, written []string) (*selector, error) {
+func newSelector(plan *planner.Plan, written []string) (*selector, error) {
 	s := &selector{}
 	var seen []string
 	for _, pair := range written {
@@ -46,7 +46,7 @@ func newSelector(plan planner.Opened, written []string) (*selector, error) {
 		seen = append(seen, name)
 
 		part, entry := findPart(plan, name)
-		choosesSink := name == topicName && planner.HasSeveralSinks(plan.Plan)
+		choosesSink := name == topicName && planner.HasSeveralSinks(plan)
 		if part < 0 && !choosesSink {
 			return nil, unknownName(plan, name)
 		}
@@ -61,7 +61,7 @@ func newSelector(plan planner.Opened, written []string) (*selector, error) {
 }
 
 // findPart returns the index of a name in a group, or -1. The name may be spelled as in the spec or as in results.
-func findPart(plan planner.Opened, name string) (part int, entry string) {
+func findPart(plan *planner.Plan, name string) (part int, entry string) {
 	keys := plan.Spec.Keys()
 	for i, field := range plan.ResultGroups() {
 		if name == keys[i] || name == field.Name {
@@ -77,13 +77,13 @@ func findPart(plan planner.Opened, name string) (part int, entry string) {
 	return -1, ""
 }
 
-func isOfSpan(plan planner.Opened, part int) bool {
+func isOfSpan(plan *planner.Plan, part int) bool {
 	return part < len(plan.Kept()) && !slices.Contains(plan.Spans.Matched, part)
 }
 
-func unknownName(plan planner.Opened, name string) error {
+func unknownName(plan *planner.Plan, name string) error {
 	known := slices.Clone(plan.Spec.Keys())
-	if planner.HasSeveralSinks(plan.Plan) && !slices.Contains(known, topicName) {
+	if planner.HasSeveralSinks(plan) && !slices.Contains(known, topicName) {
 		known = append(known, topicName)
 	}
 	if len(known) == 0 {

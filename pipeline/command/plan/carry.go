@@ -15,8 +15,8 @@ import (
 
 // checkCarry reports a change of max_gap, and held values that no result would have.
 func (c *change) checkCarry() {
-	next := planner.Open(c.next.Plan)
-	if b := c.base; b != nil && planner.Open(b.Plan).Carries && next.Carries && !c.has(finding.ValuesChanged) && otherGaps(planner.Open(b.Plan), next) {
+	next := c.next.Plan
+	if b := c.base; b != nil && b.Plan.Carries && next.Carries && !c.has(finding.ValuesChanged) && otherGaps(b.Plan, next) {
 		c.report(finding.New(finding.ValuesChanged, "The setting max_gap changes, so series with gaps between their "+
 			"samples will get different results."), "max_gap")
 	}
@@ -35,7 +35,7 @@ func (c *change) checkCarry() {
 }
 
 // otherGaps reports whether max_gap differs. Its default for differences applies only while there are any.
-func otherGaps(a, b planner.Opened) bool {
+func otherGaps(a, b *planner.Plan) bool {
 	return a.MaxGap != b.MaxGap || a.Spec.MaxGap != b.Spec.MaxGap && a.DifferenceGap != b.DifferenceGap
 }
 

@@ -44,7 +44,7 @@ func columnNames(columns []column) (names []string) {
 	return without(names, nil)
 }
 
-func (v *version) naming() stream.Naming { return planner.Open(v.Plan).Naming }
+func (v *version) naming() stream.Naming { return v.Plan.Naming }
 
 // columnsOf lists the fields of an output.
 func columnsOf(out stream.Output) (all []column) {
@@ -75,7 +75,7 @@ func (v *version) output(topics []*topic, other *version) (stream.Output, []colu
 	for i, c := range columns {
 		if slices.Contains(globs[c.source], c.field.Path) {
 			columns[i].asPath = c.name
-			columns[i].name = planner.ResultGlob(planner.Open(v.Plan), c.op, c.field.Name)
+			columns[i].name = planner.ResultGlob(v.Plan, c.op, c.field.Name)
 		}
 	}
 	if first != nil {
@@ -138,14 +138,14 @@ func (v *version) addWithoutSchema(to *planner.Layout, t *topic, other *version)
 // unlisted returns what a topic without a schema has operations of although the spec does not list it: the paths of
 // single values, or of arrays that are aggregated in the way e. If it has no records, a field also stands for each glob.
 func (v *version) unlisted(t *topic, other *version, e stream.Elementwise) (paths []string, patterns []stream.Field) {
-	plan := planner.Open(v.Plan)
+	plan := v.Plan
 	var globs []string
 	switch source, isShared := other.sourceOf(t); {
 	case e != stream.NoElements && !planner.HasArrays(plan.Sources[t.source]):
 	case len(t.values) > 0:
 		paths = numbersIn(t.values, v.Spec.Sources[t.source], e)
 	case isShared:
-		paths, globs = planner.Mentioned(plan, t.source, planner.Open(other.Plan), source, e)
+		paths, globs = planner.Mentioned(plan, t.source, other.Plan, source, e)
 	default:
 		paths, globs = planner.Mentioned(plan, t.source, plan, t.source, e)
 	}

@@ -47,7 +47,7 @@ func SchemaFiles(ctx context.Context, from Inspector, plans []*planner.Plan) ([]
 			}
 		}
 		if a := reports[i].Spans; a != nil {
-			if err := add(planner.Open(plan).Spans.End, a); err != nil {
+			if err := add(plan.Spans.End, a); err != nil {
 				return nil, err
 			}
 		}

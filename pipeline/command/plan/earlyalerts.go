@@ -15,7 +15,7 @@ import (
 
 // checkEarlyAlerts compares the next version with the base, and with the deployed version if that is another one.
 func (c *change) checkEarlyAlerts() {
-	if planner.Open(c.next.Plan).Lasting == nil {
+	if c.next.Plan.Lasting == nil {
 		return
 	}
 	cause := ""
@@ -42,13 +42,13 @@ func (c *change) checkEarlyAlerts() {
 }
 
 func (v *version) writesPartials() bool {
-	return slices.ContainsFunc(v.Sizes(), func(size *planner.Plan) bool { return planner.Open(size).PartialEvery() > 0 })
+	return slices.ContainsFunc(v.Sizes(), func(size *planner.Plan) bool { return size.PartialEvery() > 0 })
 }
 
 // whyAlertsMayLapse returns the beginning of a sentence, or "" if all that has qualified under the base still does.
 func (c *change) whyAlertsMayLapse() string {
-	old := planner.Open(c.base.Plan)
-	next := planner.Open(c.next.Plan)
+	old := c.base.Plan
+	next := c.next.Plan
 	isRedefined := func(read planner.ResultRead) bool {
 		_, was := c.base.definition(column{name: read.Name})
 		_, is := c.next.definition(column{name: read.Name})
@@ -72,7 +72,7 @@ func recomputes(size openwindows.Change) bool {
 		return true
 	}
 	// Difference compares the identities of stored state, which short windows do not have.
-	hasIdentity := planner.Open(size.Next).Snapshots.Enabled
+	hasIdentity := size.Next.Snapshots.Enabled
 	changed := size.Next.Fingerprint.Changed(size.Old.Fingerprint)
 	return !hasIdentity && changesRecords(without(changed, []string{specfields.HashAggregates}))
 }

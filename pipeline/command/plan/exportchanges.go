@@ -6,7 +6,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/export/table"
 )
 
@@ -56,12 +55,12 @@ func (c *change) checkRowIDs(tables []*exportTable) {
 	const format = "Pipeline %s changes %s, which changes the %s of its results. If a backfill or a revision writes an " +
 		"earlier window again, that window gets a second row. Delete the rows of such windows first, and rewind the " +
 		"export after the backfill, which leaves unchanged results alone."
-	byKey := planner.Open(c.next.Plan).ShardsByKey()
+	byKey := c.next.Plan.ShardsByKey()
 	dropped, _ := onlyIn(c.base, c.next)
 	added, _ := onlyIn(c.next, c.base)
 	switch {
 	case c.has(finding.GroupsChanged):
-	case byKey != planner.Open(c.base.Plan).ShardsByKey():
+	case byKey != c.base.Plan.ShardsByKey():
 		c.report(finding.New(finding.ExportRowsLeft, format, c.name(), "its sharding", table.ID), "shard")
 	case byKey && len(dropped) > 0 && len(added) > 0: // The name of a shard includes its topic.
 		c.report(finding.New(finding.ExportRowsLeft, format, c.name(), "its source topic", table.ID), "shard")
@@ -187,7 +186,7 @@ func (c *change) sinksWithStalePartials(t *exportTable) (sinks []string) {
 		isFirst := old.Plan == c.base.Plan
 		isRemoved := c.next.size(old.Spec.Window.Size) == nil
 		isAbandoned := isRegrouped || isRemoved || isResized && isFirst
-		if !isAbandoned || planner.Open(old.Plan).PartialEvery() == 0 {
+		if !isAbandoned || old.Plan.PartialEvery() == 0 {
 			continue
 		}
 		for _, topic := range former.topics {

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/pipeline/core/expression"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/export/table"
 	"github.com/aggrun/aggrun/pipeline/startup/preflight"
@@ -94,7 +93,7 @@ func (v *version) exportOf(sink string, topics []*topic) *exportTable {
 	}
 	var globs []string
 	anyInputs := func(int) []string { return nil }
-	for _, name := range planner.Open(v.Plan).ResultFields(sink, anyInputs).Operations {
+	for _, name := range v.Plan.ResultFields(sink, anyInputs).Operations {
 		if strings.Contains(name, "*") {
 			globs = append(globs, name)
 		}
@@ -126,7 +125,7 @@ func (v *version) doubtsOf(topics []*topic, globs []string) (doubts []string) {
 
 // typedBySchema returns the groups and aggregates that have the type of a field of the source.
 func (v *version) typedBySchema() (names []string) {
-	plan := planner.Open(v.Plan)
+	plan := v.Plan
 	for _, g := range plan.ResultGroups() {
 		if len(g.Types) == 0 && !g.Entries {
 			names = append(names, g.Name)

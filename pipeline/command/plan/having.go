@@ -26,7 +26,7 @@ func (c *change) checkHaving(sinks []string) {
 }
 
 func (v *version) havingMeaning() meaning {
-	having := planner.Open(v.Plan).Having
+	having := v.Plan.Having
 	if having == nil {
 		return meaning{}
 	}
@@ -42,10 +42,10 @@ func (v *version) topMeaning() meaning {
 	write := func(parts []string) string {
 		return specfields.TopText(&spec.Top{N: top.N, By: parts[0], Per: top.Per, Ties: top.Ties})
 	}
-	return composed(write, meaningOf(planner.TreeOf(planner.Open(v.Plan).TopBy), literal))
+	return composed(write, meaningOf(planner.TreeOf(v.Plan.TopBy), literal))
 }
 
-func (v *version) leavesOutResults() bool { return planner.Open(v.Plan).LeavesOutResults() }
+func (v *version) leavesOutResults() bool { return v.Plan.LeavesOutResults() }
 
 // unknownResultNames compares the names in having and top.by with the schemas of the topics. If there are recent
 // records, their trial does that instead.

@@ -65,7 +65,7 @@ func (c *change) reportRenamed() {
 
 // nextFingerprint returns the fingerprint that the next version has with its sources in the order of the base.
 func (c *change) nextFingerprint() checkpoint.Fingerprint {
-	p, _ := checkpoint.InOrderOf(c.next.Spec, planner.Open(c.base.Plan).Settings)
+	p, _ := checkpoint.InOrderOf(c.next.Spec, c.base.Plan.Settings)
 	return checkpoint.FingerprintOf(p)
 }
 
@@ -103,7 +103,7 @@ func (c *change) describeRemoved() {
 	if c.base.Spec.OnError == spec.OnErrorDeadLetter || c.base.Spec.Late == spec.LateDeadLetter {
 		c.detail("letters", "dead-letter topic %s, if it exists", c.base.DeadLetter())
 	}
-	if planner.Open(c.base.Plan).UsesState() {
+	if c.base.Plan.UsesState() {
 		c.detail("state", "topic %s, if it exists; its records expire after 14 days",
 			planner.StateTopic(groupname.Of(c.Group, c.base.id())))
 	}

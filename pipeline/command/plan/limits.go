@@ -7,7 +7,6 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/internal/specfields"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/startup/preflight"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -33,7 +32,7 @@ func (c *change) limits() []limit {
 		{"max_future", next.MaxFuture < old.MaxFuture, untried, "records that are further ahead of the clock become bad records"},
 		{"max_groups", next.MaxGroups < old.MaxGroups && len(next.GroupBy)+len(next.Without)+len(next.Series) > 0, untried,
 			"records of groups beyond the limit become bad records"},
-		{"max_samples", isLower(next.MaxSamples, old.MaxSamples) && preflight.KeepsSamples(planner.Open(c.next.Plan)), true, "a shard will be paused if the pipeline has to keep more values"},
+		{"max_samples", isLower(next.MaxSamples, old.MaxSamples) && preflight.KeepsSamples(c.next.Plan), true, "a shard will be paused if the pipeline has to keep more values"},
 		{"max_replay", slices.ContainsFunc(c.next.sizes(), c.replaysLess), true, "a restart that has to read more records again will be refused"},
 		{"on_error", next.OnError == spec.OnErrorFail, true, "one bad record will stop the pipeline"},
 		{"on_error", next.OnError == spec.OnErrorSkip, true, "bad records will be dropped without a dead letter"},
@@ -47,8 +46,8 @@ func isLower[N ~int64](next, old N) bool { return next != 0 && (old == 0 || next
 // replaysLess reports whether a window size of the next version refuses a restart that the base would make.
 func (c *change) replaysLess(size *version) bool {
 	old := c.base.size(size.Spec.Window.Size)
-	unlimited := old != nil && !planner.Open(old.Plan).LimitsReplay()
-	return planner.Open(size.Plan).LimitsReplay() && (unlimited || size.Spec.MaxReplay < c.base.Spec.MaxReplay)
+	unlimited := old != nil && !old.Plan.LimitsReplay()
+	return size.Plan.LimitsReplay() && (unlimited || size.Spec.MaxReplay < c.base.Spec.MaxReplay)
 }
 
 func (c *change) checkLimits() {

@@ -123,7 +123,7 @@ func ownName(s *planner.Source, name string) string {
 
 // outside returns what a name that is used outside the sources stands for.
 func (v *version) outside(name string) meaning {
-	sources := planner.Open(v.Plan).Sources
+	sources := v.Plan.Sources
 	var all []meaning
 	for _, s := range sources {
 		if m := v.inside(s, ownName(s, name)); m.text != name {
@@ -186,7 +186,7 @@ func (v *version) timeMeaning(s *planner.Source) meaning {
 func (v *version) definition(c column) (path string, m meaning) {
 	p := v.Spec
 	if c.op != "" {
-		s := planner.Open(v.Plan).Sources[c.source]
+		s := v.Plan.Sources[c.source]
 		if planner.Derivation(s, c.field.Path) != nil {
 			return s.Spec.Path + ".derive." + c.field.Path, v.inside(s, c.field.Path)
 		}
@@ -205,7 +205,7 @@ func (v *version) definition(c column) (path string, m meaning) {
 	if i < 0 {
 		return "group_by", v.outside(c.name)
 	}
-	tree, written := planner.FormulaOf(planner.Open(v.Plan).Aggregates[i])
+	tree, written := planner.FormulaOf(v.Plan.Aggregates[i])
 	calls := map[string]meaning{}
 	for _, call := range written {
 		calls[call.Key] = v.callMeaning(call)

@@ -130,7 +130,7 @@ func (w *offline) inspectOne(ctx context.Context, v *version) error {
 
 // checkSpans checks the topic of window.from, as the source of the two plans that read it.
 func (w *offline) checkSpans(ctx context.Context, v *version) error {
-	spans := planner.Open(v.Plan).Spans
+	spans := v.Plan.Spans
 	if spans == nil {
 		return nil
 	}

@@ -77,15 +77,15 @@ func (c *change) stateChange(old, next *version) openwindows.Change {
 		if !ok {
 			continue
 		}
-		if planner.Open(old.Plan).Sources[t.source].Basis != planner.Open(next.Plan).Sources[source].Basis {
+		if old.Plan.Sources[t.source].Basis != next.Plan.Sources[source].Basis {
 			size.OtherBasis = true
 		}
 		stored := old.NewLayout(t.source)
 		_, _ = old.addFields(stored, t, next) // startup reports fields that cannot be used
-		difference, lacks := planner.Open(next.Plan).ChangeFrom(source, stored)
+		difference, lacks := next.Plan.ChangeFrom(source, stored)
 		size.Difference = max(size.Difference, difference)
 		size.Lacks = append(size.Lacks, lacks...)
-		size.Unchecked = size.Unchecked || planner.LacksAfter(planner.Open(next.Plan), source, stored).Unchecked
+		size.Unchecked = size.Unchecked || planner.LacksAfter(next.Plan, source, stored).Unchecked
 		kept = append(kept, t)
 	}
 	if c.editedTables() != nil {

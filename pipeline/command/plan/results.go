@@ -117,7 +117,7 @@ func (c *change) checkBooleans() {
 
 // matchesBooleans reports whether the setting booleans has an effect in a source.
 func matchesBooleans(v *version, source int) bool {
-	s := planner.Open(v.Plan).Sources[source]
+	s := v.Plan.Sources[source]
 	return s.Spec.Booleans && planner.SelectsUnlisted(s)
 }
 

@@ -7,7 +7,6 @@ import (
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -17,12 +16,12 @@ import (
 // own: series-reset is a gap in one window, which people allow, and this spoils every result.
 func (c *change) checkMergedSeries() {
 	old, next := c.base.Spec, c.next.Spec
-	functions := planner.Open(c.next.Plan).CarriedFunctions()
+	functions := c.next.Plan.CarriedFunctions()
 	lost := slices.DeleteFunc(without(seriesOf(old), seriesOf(next)), func(name string) bool {
 		return slices.ContainsFunc(seriesOf(next), func(object string) bool { _, ok := spec.EntryOf(object, name); return ok })
 	})
 	replaced := len(without(next.Series, seriesOf(old))) > 0
-	if len(lost) == 0 || replaced || len(functions) == 0 || len(planner.Open(c.base.Plan).CarriedFunctions()) == 0 || next.Window.Kind() != spec.KindClock {
+	if len(lost) == 0 || replaced || len(functions) == 0 || len(c.base.Plan.CarriedFunctions()) == 0 || next.Window.Kind() != spec.KindClock {
 		return
 	}
 	path := "group_by"

@@ -8,7 +8,6 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -67,7 +66,7 @@ func (c *change) checkBounds(sinks []string) {
 
 // writes reports whether the results of a version can have a field.
 func (v *version) writes(name string) bool {
-	return planner.Open(v.Plan).ResultFields("", func(int) []string { return nil }).MayHave(name)
+	return v.Plan.ResultFields("", func(int) []string { return nil }).MayHave(name)
 }
 
 // checkDeployedSinkTypes is checkSinkTypes for a deployed version, as far as its sink can be guessed.

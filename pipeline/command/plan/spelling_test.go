@@ -148,9 +148,9 @@ func conclusions(t *testing.T, plans []*planner.Plan, schemas string) string {
 	for _, p := range plans {
 		all = append(all, fmt.Sprint(p.Spec.Name, ": ", table.LayoutOf(p, nil).Columns()))
 		for source := range p.Spec.Sources {
-			sum, _ := planner.Open(p).ChangeSum(source)
+			sum, _ := p.ChangeSum(source)
 			all = append(all, fmt.Sprintf("%s: %+v", p.Spec.Name, sum))
-			_ = planner.Open(p).CheckDefaults(source, func(path string) (string, bool) {
+			_ = p.CheckDefaults(source, func(path string) (string, bool) {
 				all = append(all, p.Spec.Name+": "+path+" is missing in older records")
 				return "", false
 			})

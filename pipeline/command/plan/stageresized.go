@@ -5,7 +5,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/startup/preflight"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -53,5 +52,5 @@ func (c *change) resizesDeployed(sink string) bool {
 	}
 	// That hash also covers max_gap and window.empty, which matter only to a pipeline that carries series state.
 	hadOtherWindows := d.windowText(c.next.Spec, d.last[sink].size) != ""
-	return hadOtherWindows || !planner.Open(c.next.Plan).Carries
+	return hadOtherWindows || !c.next.Plan.Carries
 }

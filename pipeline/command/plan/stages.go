@@ -8,7 +8,6 @@ import (
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -52,7 +51,7 @@ func (all feeds) find(name string) (feed, bool) {
 		return feed{c, name}, true
 	}
 	for _, f := range all.patterns {
-		if v := all.of(f.change); !stream.IsGlob(name) && planner.Open(v.Plan).WritesResults(name) {
+		if v := all.of(f.change); !stream.IsGlob(name) && v.Plan.WritesResults(name) {
 			return f, true
 		}
 	}

@@ -3,7 +3,6 @@ package plan
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stages"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/startup/openwindows"
@@ -44,7 +43,7 @@ func (s *stageStarts) visit(v *version) {
 		inputBegins := s.begins(standing)
 		for i, size := range v.Sizes() {
 			sink := size.Sink(standing.Topic)
-			begins, through := stages.SkipAtFirstStart(planner.Open(size).Windows, inputBegins, origin.CompleteFrom)
+			begins, through := stages.SkipAtFirstStart(size.Windows, inputBegins, origin.CompleteFrom)
 			if through == stream.None || through <= s.skippedIn(v, i, sink) {
 				continue
 			}
@@ -70,7 +69,7 @@ func (s *stageStarts) begins(standing stages.Standing) int64 {
 	}
 	writer := s.versions[i]
 	s.visit(writer)
-	size := slices.Index(writer.Sizes(), standing.Size().Plan)
+	size := slices.Index(writer.Sizes(), standing.Size())
 	planned := stages.ResultsAfter(standing.Size(), s.skippedIn(writer, size, standing.Topic))
 	return max(committed, planned)
 }

@@ -25,7 +25,7 @@ func (c *change) eachKeptSource(visit func(old, next *planner.Source)) {
 	for _, t := range c.base.topics {
 		if source, ok := c.next.sourceOf(t); ok && !visited[source] {
 			visited[source] = true
-			visit(planner.Open(c.base.Plan).Sources[t.source], planner.Open(c.next.Plan).Sources[source])
+			visit(c.base.Plan.Sources[t.source], c.next.Plan.Sources[source])
 		}
 	}
 }

@@ -50,7 +50,7 @@ func (c *change) pairSources() (pairs [][2]*planner.Source) {
 	for _, t := range c.next.topics {
 		if source, ok := c.base.sourceOf(t); ok && !seen[[2]int{source, t.source}] {
 			seen[[2]int{source, t.source}] = true
-			pairs = append(pairs, [2]*planner.Source{planner.Open(c.base.Plan).Sources[source], planner.Open(c.next.Plan).Sources[t.source]})
+			pairs = append(pairs, [2]*planner.Source{c.base.Plan.Sources[source], c.next.Plan.Sources[t.source]})
 		}
 	}
 	return pairs

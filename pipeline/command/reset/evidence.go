@@ -71,7 +71,7 @@ func isOriginal(item *Item, sources []string, read map[string][]checkpoint.Check
 	// The key of a result without groups is the name of its source topic, even if that was deleted since.
 	// The keys of groups are JSON arrays.
 	key := item.seen.key
-	if keyIsSource := !planner.Open(p).OneSink() && key != "" && key[0] != '['; keyIsSource {
+	if keyIsSource := !p.OneSink() && key != "" && key[0] != '['; keyIsSource {
 		return slices.Contains(p.Outputs(key), item.Name)
 	}
 	offsetsHaveExpired := len(read) == 0

@@ -135,7 +135,7 @@ func (l *List) sharedWith(p *planner.Plan, group string) (sinks, letters bool) {
 		k, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
 		_, reads := p.SourceOf(id.Topic)
 		sameTemplate := !slices.Contains(checkpoint.SettingsOf(p.Spec).Changed(k.Settings), specfields.HashSink)
-		sinks = sinks || sameTemplate && (reads || err == nil && planner.Open(p).OneSink())
+		sinks = sinks || sameTemplate && (reads || err == nil && p.OneSink())
 		letters = letters || err == nil
 	}
 	return sinks, letters

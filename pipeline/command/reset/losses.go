@@ -80,7 +80,7 @@ func (i *Item) losesResults() bool {
 }
 
 func (i *Item) inheritLoss(earlier *Item) {
-	windows := planner.Open(i.Plan.SizeOf(i.Name)).Windows
+	windows := i.Plan.SizeOf(i.Name).Windows
 	through := windows.EndOfLastStartedBefore(min(earlier.loss.through, earlier.seen.newest))
 	if i.loss.why == "" || through > i.loss.through {
 		i.loss = loss{why: "they come from results in " + earlier.Name + " that are lost too", through: through}
@@ -125,7 +125,7 @@ func (l *List) lossOfSink(ctx context.Context, item *Item, sources []string) (lo
 		}
 	}
 	// The next run has no checkpoints, so they cannot show that a window is complete.
-	size := planner.Open(item.Plan.SizeOf(item.Name))
+	size := item.Plan.SizeOf(item.Name)
 	history, err := size.History(ids, 0, nil, nil, bounds, log)
 	through := max(history.IncompleteThrough, l.purgedThrough(item, bounds))
 	return loss{why: "retention or compaction has removed source records that they may need", through: through}, err
@@ -136,7 +136,7 @@ func (l *List) lossOfSink(ctx context.Context, item *Item, sources []string) (lo
 // next run then takes these windows for complete, and writes them from the other partitions alone.
 func (l *List) purgedThrough(item *Item, bounds map[stream.Partition]checkpoint.Bounds) int64 {
 	commits := l.commits[l.groupsOf(item.Plan)[0]]
-	windows := planner.Open(item.Plan.SizeOf(item.Name)).Windows
+	windows := item.Plan.SizeOf(item.Name).Windows
 	through := int64(stream.None)
 	for id, b := range bounds {
 		k, err := checkpoint.DecodeCheckpoint(commits[id].Metadata, commits[id].Offset)
@@ -180,7 +180,7 @@ func otherBasisThrough(item *Item, sources []string, commitsByTopic map[string][
 	if through == stream.None {
 		return through
 	}
-	windows := planner.Open(item.Plan.SizeOf(item.Name)).Windows
+	windows := item.Plan.SizeOf(item.Name).Windows
 	return min(windows.EndOfLastStartedBefore(through), item.seen.newest)
 }
 
@@ -250,7 +250,7 @@ func (l *List) beginOf(item *Item, logs cluster.Logs, bounds map[stream.Partitio
 	}
 	begin := slices.Min(all)
 	if size := item.Plan.SizeOf(item.Name); size.Spec.Window.Kind() == spec.KindClock {
-		begin = planner.Open(size).Pane(begin) // so that the warning names the end of a window
+		begin = size.Pane(begin) // so that the warning names the end of a window
 	}
 	return begin, nil
 }

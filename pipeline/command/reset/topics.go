@@ -43,7 +43,7 @@ func (l *List) kindOf(p *planner.Plan, topic string) Kind {
 // findDenied adds the topics that brokers do not list for us, so that nobody takes them for deleted.
 func (l *List) findDenied(ctx context.Context, p *planner.Plan) {
 	names := append(l.resultTopics(p), p.DeadLetter())
-	if planner.Open(p).UsesState() {
+	if p.UsesState() {
 		names = append(names, l.stateOf(p))
 	}
 	_, errs := l.request.Cluster.Missing(ctx, slices.DeleteFunc(names, l.topics.Has))

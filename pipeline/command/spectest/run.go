@@ -202,7 +202,7 @@ func (r *run) onResult(s *localrun.Stage, of *stream.Result, record *kgo.Record)
 	if of.Status != 0 {
 		to = &r.versions
 	}
-	isArray := planner.MatchArrayResults(planner.Open(s.Plan))
+	isArray := planner.MatchArrayResults(s.Plan)
 	*to = append(*to, result{decoded, slices.Index(r.rig.Stages, s), of.Start, of.End, isArray})
 	return err
 }

@@ -74,7 +74,7 @@ func (s *suite) address(t *test) (map[string]int32, error) {
 			}
 		}
 		if counts[r.Topic] == 0 && !slices.ContainsFunc(s.plans, func(p *planner.Plan) bool {
-			return p.Matches(r.Topic, s.plans) || planner.Open(p).Declares(r.Topic) || excludes(p, r.Topic)
+			return p.Matches(r.Topic, s.plans) || p.Declares(r.Topic) || excludes(p, r.Topic)
 		}) {
 			names, _ := producer.Inputs(s.plans)
 			return nil, r.errorf("no pipeline reads the topic %s%s", r.Topic, planner.DidYouMean(r.Topic, names))

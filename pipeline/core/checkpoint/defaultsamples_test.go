@@ -12,7 +12,7 @@ import (
 // warning after the upgrade, and open sessions and spans would not survive it.
 func TestDefaultMinSampleSizeKeepsTheHashesOfTheOldDefault(t *testing.T) {
 	dir, _ := extractEdits(t)
-	compile := func(settings string) planner.Opened {
+	compile := func(settings string) *planner.Plan {
 		var base baseSpec
 		if err := yaml.Unmarshal([]byte("source: {topics: in-1}\ngroup_by: [site]\noperations: [stdev]\n"+settings), &base.Pipeline); err != nil {
 			t.Fatal(err)

@@ -25,7 +25,7 @@ func TestDefaultWaitKeepsTheHashesOfTheOldDefaults(t *testing.T) {
 			got := compileEdited(t, dir, unset, settingEdit{Set: "name", To: "p"})
 			want := compileEdited(t, dir, old, settingEdit{Set: "window.grace", To: "1s"})
 			for i, size := range got.Sizes() {
-				compareHashes(t, planner.Open(size), planner.Open(want.Sizes()[i]))
+				compareHashes(t, size, want.Sizes()[i])
 			}
 		})
 	}
@@ -39,7 +39,7 @@ func TestDefaultWaitKeepsTheHashesOfTheOldDefaults(t *testing.T) {
 }
 
 // compareHashes compares one window size under the default wait with the same size under the old defaults.
-func compareHashes(t *testing.T, got, want planner.Opened) {
+func compareHashes(t *testing.T, got, want *planner.Plan) {
 	t.Helper()
 	length := got.Spec.Window.Length()
 	if got.Grace <= want.Grace || got.Idle <= want.Idle {

@@ -109,7 +109,7 @@ func extractEdits(t *testing.T) (dir string, archive *txtar.Archive) {
 }
 
 // compileEdited returns the plan of a base spec after one edit. The path name stands for the name of the pipeline.
-func compileEdited(t *testing.T, dir string, base baseSpec, e settingEdit) planner.Opened {
+func compileEdited(t *testing.T, dir string, base baseSpec, e settingEdit) *planner.Plan {
 	t.Helper()
 	var pipeline map[string]any
 	if err := base.Pipeline.Decode(&pipeline); err != nil {
@@ -137,7 +137,7 @@ func compileEdited(t *testing.T, dir string, base baseSpec, e settingEdit) plann
 	if err != nil {
 		t.Fatalf("%s, with %s set to %v: %v", base.Title, e.Set, e.To, err)
 	}
-	return planner.Open(plan)
+	return plan
 }
 
 // setAt sets a value in nested mappings, and adds the mappings that are missing.
@@ -170,7 +170,7 @@ func flowText(t *testing.T, value any) string {
 }
 
 // hashCells returns a cell for each of the seven hashes.
-func hashCells(old, next planner.Opened) []string {
+func hashCells(old, next *planner.Plan) []string {
 	was := old.Sources[0]
 	is := next.Sources[0]
 	return []string{
@@ -235,7 +235,7 @@ func shortNames(hashes []string) string {
 
 // noteOf returns the note of an edit, and names the other settings whose values follow the edited one. Without that, the
 // table would attribute their hashes to it.
-func noteOf(e settingEdit, old, next planner.Opened) string {
+func noteOf(e settingEdit, old, next *planner.Plan) string {
 	var others []string
 	for _, c := range specfields.Changes(old.Spec, next.Spec) {
 		path, _, _ := strings.Cut(c.Path, " ") // such as "sink.topic of 1d"

@@ -36,17 +36,16 @@ func TestStoredHashesAreThoseOfTheRelease(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, size := range plan.Sizes() {
-			o := planner.Open(size)
-			fingerprint, label := size.Fingerprint, o.SnapshotLabel("a")
+			fingerprint, label := size.Fingerprint, size.SnapshotLabel("a")
 			if p.Name == "calendar" { // it has a counter
 				fingerprint[3] ^= 0x85ebca6b
-				label = o.LabelUnder("a", fingerprint)
+				label = size.LabelUnder("a", fingerprint)
 				if changed := size.Fingerprint.Changed(fingerprint); !slices.Equal(changed, []string{checkpoint.OtherRelease}) {
 					t.Errorf("the upgrade changes %q", changed)
 				}
 			}
 			fmt.Fprintf(&got, "%s %s fingerprint %v settings %08x start %08x carry %08x snapshot %016x backfill %08x\n", p.Name, size.Spec.Window.Length(),
-				fingerprint, o.Settings, o.Start, o.CarryMark, label, checkpoint.ResultVersion(fingerprint, size.Spec.Sink))
+				fingerprint, size.Settings, size.Start, size.CarryMark, label, checkpoint.ResultVersion(fingerprint, size.Spec.Sink))
 		}
 	}
 	if want := strings.ReplaceAll(string(released), "\r", ""); got.String() != want {

@@ -41,7 +41,7 @@ func TestBackfillDoesNotTakeALeadInForComplete(t *testing.T) {
 	log := FakeLog{Start: map[stream.Partition]int64{a: 3}, Times: map[stream.Partition][]int64{a: {10.4 * secondsOfDay, 10.5 * secondsOfDay}}}
 	plan, k := dailyMeter(t, 11)
 	bounds := map[stream.Partition]checkpoint.Bounds{a: {Start: 3, End: stream.End{Stable: 5, High: 5, Asked: 11.5 * secondsOfDay * 1e9}}}
-	history, err := planner.Open(plan).History([]stream.Partition{a}, k.Closed, nil, map[stream.Partition]checkpoint.Checkpoint{a: k}, bounds, log)
+	history, err := plan.History([]stream.Partition{a}, k.Closed, nil, map[stream.Partition]checkpoint.Checkpoint{a: k}, bounds, log)
 	if err != nil || history.IncompleteThrough != k.Skipped {
 		t.Errorf("the windows up to %d are incomplete, want %d; the error is %v", history.IncompleteThrough, k.Skipped, err)
 	}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/core/windows/spans"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
@@ -36,7 +35,7 @@ func TestNewDefaultOfMaxGroupsIsOnlyAnUpgrade(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		err = planner.Open(plan).LookBack(positions, ledger, origin, log)
+		err = plan.LookBack(positions, ledger, origin, log)
 		if replay := positions[0].Checkpoint.Replay; err != nil || (replay == 2) != isUpgrade {
 			t.Errorf("from %d: the replay begins at %d, %v", limit, replay, err)
 		}

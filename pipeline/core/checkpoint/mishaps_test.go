@@ -25,10 +25,10 @@ func locateSpans(t *testing.T, plan *planner.Plan, committed map[stream.Partitio
 	if err != nil {
 		t.Fatal(err)
 	}
-	ledger := spans.NewLedger(planner.Open(plan).Spans.Rules, 1, 20e9)
+	ledger := spans.NewLedger(plan.Spans.Rules, 1, 20e9)
 	open := spans.Declared{Stamp: 30e9, Span: &stream.Span{Start: 20e9, End: 30e9}}
 	ledger.Take(spans.News{Declared: []spans.Declared{open}}, origin.Now, stream.None)
-	if err := planner.Open(plan).LookBack(positions, ledger, origin, log); err != nil {
+	if err := plan.LookBack(positions, ledger, origin, log); err != nil {
 		t.Fatal(err)
 	}
 	return positions
@@ -66,7 +66,7 @@ func TestRecreatedTopicGoesOnCatchingUpOnSessions(t *testing.T) {
 	a := stream.Partition{Topic: "a"}
 	plan := testkit.Parsed(t, "pipelines: {p: {source: a, window: {session: 5s, max: 1m}, operations: min}}")
 	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Topic: 1, Replay: 4, Largest: stream.None, Closed: 200e9, Skipped: 200e9, Forgotten: stream.None}
-	k.Sections[checkpoint.SectionSessions] = checkpoint.CatchingUp(planner.Open(plan).Windows, k.Closed).Encode()
+	k.Sections[checkpoint.SectionSessions] = checkpoint.CatchingUp(plan.Windows, k.Closed).Encode()
 	committed := map[stream.Partition]checkpoint.Committed{a: {Offset: 4, Metadata: k.Encode(4), Topic: 2}}
 	positions, err := plan.Locate([]stream.Partition{a}, committed, checkpoint.Origin{Now: 300e9}, FakeLog{})
 	if err != nil {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/spec"
@@ -30,7 +29,7 @@ func locateAfter(t *testing.T, log FakeLog, change func(*spec.Pipeline)) checkpo
 		Fingerprint: old.Fingerprint, Replay: 3, Largest: 31e9, Delay: 60e9, Leads: checkpoint.Leads(nil).Add(3, 31e9, 3),
 		Closed: 20e9, Skipped: stream.None, Forgotten: stream.None,
 	}
-	k.Sections[checkpoint.SectionIdentity] = planner.Open(old).Sources[0].IdentitySection
+	k.Sections[checkpoint.SectionIdentity] = old.Sources[0].IdentitySection
 	committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 7, Metadata: k.Encode(7)}}
 	positions, err := next.Locate([]stream.Partition{testkit.P0}, committed, checkpoint.Origin{Now: 100e9}, log)
 	if err != nil {

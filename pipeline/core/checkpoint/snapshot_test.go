@@ -25,8 +25,8 @@ func (l logWithSnapshot) Load(pointers []state.Pointer) (map[state.Pointer][][]b
 // By time zone data of 2025, Vancouver has the rules of Los Angeles, and November 2026 ends there at 08:00 UTC.
 // By later data it ends at 07:00. The source no longer has the first records of that month.
 func TestOpenMonthWhoseEndMoves(t *testing.T) {
-	in := func(zone string) planner.Opened {
-		return planner.Open(testkit.Parsed(t, "pipelines: {p: {source: "+testkit.P0.Topic+", window: {size: 1mo, timezone: America/"+zone+"}, operations: sum}}"))
+	in := func(zone string) *planner.Plan {
+		return testkit.Parsed(t, "pipelines: {p: {source: "+testkit.P0.Topic+", window: {size: 1mo, timezone: America/"+zone+"}, operations: sum}}")
 	}
 	plan, former := in("Vancouver"), in("Los_Angeles").Windows
 	start, end := time.Date(2026, 11, 1, 7, 0, 0, 0, time.UTC).UnixNano(), time.Date(2026, 12, 1, 7, 0, 0, 0, time.UTC).UnixNano()

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/core/windows/spans"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
@@ -30,7 +29,7 @@ func TestLookBackInALongLogWithoutATakeover(t *testing.T) {
 	}
 
 	ledger := spans.Of(&stream.Span{Start: 2300e9, End: 2310e9})
-	err = planner.Open(plan).LookBack(positions, ledger, origin, log)
+	err = plan.LookBack(positions, ledger, origin, log)
 	if err != nil || positions[0].Checkpoint.Replay != 5 {
 		t.Errorf("%+v, %v; want to read from 5", positions, err)
 	}

@@ -22,7 +22,7 @@ func TestEditOfATableLeavesASkippedWindowAlone(t *testing.T) {
 		return testkit.Parsed(t, fmt.Sprintf(`pipelines: {p: {source: {topics: mount-az, format: json,
   lookup: {m: {file: %q, key: id}}}, window: 1d, aggregates: {cost: sum(x * m.price)}}}`, table))
 	}
-	old := planner.Open(priced("1"))
+	old := priced("1")
 	k := checkpoint.Checkpoint{
 		Fingerprint: old.Fingerprint, Settings: old.Settings, Replay: 20, Largest: noon * 1e9,
 		Closed: 101 * day * 1e9, Skipped: 101 * day * 1e9, Forgotten: stream.None,

@@ -77,7 +77,7 @@ func TestLocateUnderOtherZoneData(t *testing.T) {
 	old := ahead(0)
 	log := FakeLog{Start: map[stream.Partition]int64{}, Times: map[stream.Partition][]int64{testkit.P0: {5, 11, 19, 21, 23}}}
 	k := checkpoint.Checkpoint{Fingerprint: old.Fingerprint, Replay: 3, Largest: 23e9, Closed: 20e9, Skipped: stream.None, Forgotten: stream.None}
-	k.Sections[checkpoint.SectionCalendar] = checkpoint.CalendarMark(planner.Open(old).Windows, k.Closed)
+	k.Sections[checkpoint.SectionCalendar] = checkpoint.CalendarMark(old.Windows, k.Closed)
 	locate := func(seconds int) ([]checkpoint.Position, error) {
 		return ahead(seconds).Locate([]stream.Partition{testkit.P0}, map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 5, Metadata: k.Encode(5)}}, checkpoint.Origin{Now: 100e9}, log)
 	}
@@ -88,7 +88,7 @@ func TestLocateUnderOtherZoneData(t *testing.T) {
 		}
 	}
 	// Records that are read again must not be in a snapshot too.
-	ref := checkpoint.SnapshotRef{Pointer: state.Pointer{Base: 1, Head: 2}, Label: planner.Open(old).SnapshotLabel(testkit.P0.Topic), Offset: 5}
+	ref := checkpoint.SnapshotRef{Pointer: state.Pointer{Base: 1, Head: 2}, Label: old.SnapshotLabel(testkit.P0.Topic), Offset: 5}
 	k.Sections[checkpoint.SectionSnapshot] = ref.Section()
 	for seconds, replay := range map[int]int64{0: 5, 2: 2} {
 		ps, err := locate(seconds)

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/spec"
@@ -160,7 +159,7 @@ func TestFastClocksAtTheCut(t *testing.T) {
 			t.Errorf("a clock is %d s ahead: %+v, %v; want a start to skip to %d s", ahead, ps, err, want)
 		}
 		bounds := map[stream.Partition]checkpoint.Bounds{testkit.P0: {Start: 7, End: stream.End{Stable: 39, High: 39, Asked: 5000e9}}}
-		history, err := planner.Open(plan).History(ids, 0, nil, nil, bounds, log)
+		history, err := plan.History(ids, 0, nil, nil, bounds, log)
 		if err != nil || history.IncompleteThrough < 1070e9 {
 			t.Errorf("a clock is %d s ahead: %+v, %v; want a backfill to leave out all of max_future", ahead, history, err)
 		}

@@ -27,11 +27,10 @@ func TestStoredHashesDoNotDependOnTheVersionOfUnicode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		o := planner.Open(plan)
-		source := o.Sources[0]
+		source := plan.Sources[0]
 		fmt.Fprintf(&got, "%s fingerprint %v settings %08x carry %08x snapshot %016x backfill %08x identity %08x basis %08x unique %08x\n",
-			p.Name, plan.Fingerprint.WithRollups(p), o.Settings, o.CarryMark, o.SnapshotLabel("a"),
-			checkpoint.ResultVersion(plan.Fingerprint, p.Sink), o.Identity("a"), source.Basis, source.Unique.Label)
+			p.Name, plan.Fingerprint.WithRollups(p), plan.Settings, plan.CarryMark, plan.SnapshotLabel("a"),
+			checkpoint.ResultVersion(plan.Fingerprint, p.Sink), plan.Identity("a"), source.Basis, source.Unique.Label)
 	}
 	if want := string(released); got.String() != want {
 		t.Errorf("got\n%swant\n%s", &got, want)

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/core/warned"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
@@ -175,7 +174,7 @@ func TestBadRecordsOutlastAReplayThatMayMissThem(t *testing.T) {
 	} {
 		commit := commitOf(t, 18, noon-1, c.topic)[testkit.P0]
 		k, _ := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
-		k.Warn(warned.Before(stream.BadRecords, noon*1e9), planner.Open(testkit.Compiled(t, daily)).Windows)
+		k.Warn(warned.Before(stream.BadRecords, noon*1e9), testkit.Compiled(t, daily).Windows)
 		commit.Metadata = k.Encode(commit.Offset)
 		if got := warningsOf(locateOne(t, c.change, commit, noon, c.log)); !strings.Contains(got, "bad-records before 101") {
 			t.Errorf("%s: the warnings are %q", name, got)

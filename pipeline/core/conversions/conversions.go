@@ -59,7 +59,7 @@ func (c *Check) Look(b *stream.Batch) (found []Case) {
 func (c *Check) sourceOf(b *stream.Batch) *sourceCheck {
 	source, _ := c.plan.SourceOf(b.Partition.Topic)
 	if c.sources[source] == nil {
-		c.sources[source] = newSourceCheck(planner.Open(c.plan), source)
+		c.sources[source] = newSourceCheck(c.plan, source)
 	}
 	return c.sources[source]
 }
@@ -68,7 +68,7 @@ func (c *Check) sourceOf(b *stream.Batch) *sourceCheck {
 type sourceCheck struct {
 	source   *planner.Source
 	deriver  *planner.Deriver
-	steps    []step // by planner.Opened.Computations
+	steps    []step // by planner.Plan.Computations
 	converts bool   // one of the steps has a conversion
 }
 
@@ -80,7 +80,7 @@ type step struct {
 	ends  []int32 // if it has a Spread: for each row of the batch, the end of its elements' rows in the input
 }
 
-func newSourceCheck(plan planner.Opened, index int) *sourceCheck {
+func newSourceCheck(plan *planner.Plan, index int) *sourceCheck {
 	source := plan.Sources[index]
 	c := &sourceCheck{source: source, deriver: source.NewDeriver()}
 	for _, computation := range plan.Computations(source) {

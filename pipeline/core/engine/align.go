@@ -15,7 +15,7 @@ import (
 // Alignment only decides when records are fetched. If records of a paused partition still arrive, they are applied as
 // usual. The slowest partition is paused only for its dead letters, and only until its shard can commit them.
 //
-// Two measures say how much the open windows hold: the number of group states, as a share of planner.Opened.Cells, and
+// Two measures say how much the open windows hold: the number of group states, as a share of planner.Plan.Cells, and
 // the number of values that exact quantiles, counters and gauges keep, as a share of max_samples. A group state is what
 // one group holds in one part of a window. Shards whose sink refuses results are not read, and do not count. Nor do the
 // values that only wait for the default grace (samples.go). These are the thresholds:

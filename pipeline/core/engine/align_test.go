@@ -186,7 +186,7 @@ func TestAlign(t *testing.T) {
 		"the other is slow":            {99, []partition{with(behind, func(p *partition) { p.offsets.applied, p.idle.activeSince = 98, now-3600e9 }), paused}, "[] []"},
 		"alone":                        {99, []partition{paused}, "[0] []"},
 	} {
-		sh := newShard(newCommon(planner.Open(testkit.CompiledFor(t, planner.Options{Cells: 10})), nil), "s", "s")
+		sh := newShard(newCommon(testkit.CompiledFor(t, planner.Options{Cells: 10}), nil), "s", "s")
 		sh.store, sh.anyPaused = windows.NewStore(sh.plan), true
 		sh.store.Held = c.held
 		for i := range c.parts {
@@ -283,7 +283,7 @@ func TestDry(t *testing.T) {
 func TestDeadLettersOfARollupHoldUpTheirPartition(t *testing.T) {
 	shards := make([]*shard, 2)
 	for i := range shards {
-		shards[i] = newShard(newCommon(planner.Open(testkit.Compiled(t, nil)), nil), "s", "s")
+		shards[i] = newShard(newCommon(testkit.Compiled(t, nil), nil), "s", "s")
 		shards[i].partitions = []*partition{{}}
 	}
 	first, rollup := shards[0], shards[1]

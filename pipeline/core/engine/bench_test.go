@@ -49,7 +49,7 @@ func benchmarkApply(b *testing.B, plan *planner.Plan, rate int64, keys int) {
 	events, fields := noise(rows, 1e9/rate, keys, 0)
 	id := stream.Partition{Topic: "mount-az", ID: 0}
 	batch := testkit.BatchOf(plan, id, 0, events, fields...)
-	sh := newShard(newCommon(planner.Open(plan), windows.NewStore(planner.Open(plan))), "s", "s")
+	sh := newShard(newCommon(plan, windows.NewStore(plan)), "s", "s")
 	sh.restore(checkpoint.Position{Partition: id, Stop: stream.None, Checkpoint: checkpoint.Checkpoint{Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}}, 0)
 	b.ReportAllocs()
 	rounds := rounds{}

@@ -234,7 +234,7 @@ func TestOpenMonthWhoseStartMoves(t *testing.T) {
 			}
 			if round >= 3 {
 				moved.plan = in("Los_Angeles")
-				planner.Open(moved.plan).Windows = planner.Open(in(zone)).Windows
+				moved.plan.Windows = in(zone).Windows
 				moved.must(moved.restart(false))
 			}
 			if round == 3 && moved.located[0].Takeover.Fate != checkpoint.OldStart {

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/core/windows"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
@@ -73,7 +72,7 @@ func openWindows(b *testing.B, size time.Duration, keys int) *shard {
 func TestClosedThroughWholeWindows(t *testing.T) {
 	for _, w := range []stream.Windows{{Size: 10, Advance: 10, Offset: 0}, {Size: 10, Advance: 10, Offset: 3}, {Size: 12, Advance: 4, Offset: 1}} {
 		plan := testkit.Compiled(t, nil)
-		planner.Open(plan).Windows = w
+		plan.Windows = w
 		for closed := int64(-40); closed < 40; closed++ {
 			ends := int64(stream.None)
 			for end := w.Offset - 60; end <= closed; end += w.Advance {

@@ -109,7 +109,7 @@ func TakeLostSchema(w *Worker) (LostSchema, bool) {
 // UncheckedRows returns the unchecked rows that a worker has read, whether they are committed or not.
 func UncheckedRows(w *Worker) Unchecked { return w.dedup.unchecked }
 
-func newDedupWork(plan planner.Opened) dedupWork {
+func newDedupWork(plan *planner.Plan) dedupWork {
 	var work dedupWork
 	anySourceHasUnique := plan.LongestWithin() > 0
 	if anySourceHasUnique {

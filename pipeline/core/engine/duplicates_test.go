@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 )
@@ -60,7 +59,7 @@ func dedupWorker(t *testing.T, bad []stream.BadRecord, listed ...checkpoint.Unkn
 	end := int64(len(bad))
 	stored := checkpoint.Checkpoint{Replay: end, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}
 	stored.Unknown = listed
-	stored.Sections[checkpoint.SectionUnique] = checkpoint.DedupSection(planner.Open(plan).UniqueOf("mount-az"), 0)
+	stored.Sections[checkpoint.SectionUnique] = checkpoint.DedupSection(plan.UniqueOf("mount-az"), 0)
 	position := checkpoint.Position{Partition: testkit.P0, Offset: end, Committed: true, Stop: stream.None, Checkpoint: stored}
 	synced := Synced{Owned: []stream.Partition{testkit.P0}, Counts: map[string]int32{"mount-az": 1}}
 	client := &told{fetches: []Fetch{

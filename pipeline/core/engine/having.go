@@ -13,7 +13,7 @@ import (
 
 // UnusableNameWarnings returns a warning for each name in having or top that has had no usable value so far.
 func UnusableNameWarnings(p *planner.Plan, leftOut stream.LeftOut) (found []finding.Finding) {
-	for _, e := range planner.Open(p).ResultExpressions() {
+	for _, e := range p.ResultExpressions() {
 		var reported []string // An expression can read one name in several types.
 		for _, unusable := range leftOut.Unusable {
 			if unusable.Setting != e.Path {
@@ -35,7 +35,7 @@ func UnusableNameWarnings(p *planner.Plan, leftOut stream.LeftOut) (found []find
 	}
 	for _, unusable := range leftOut.Unusable {
 		if unusable.Setting == planner.PerSetting {
-			found = append(found, absentPerWarning(p, planner.Open(p).TopPer[unusable.Read].Name))
+			found = append(found, absentPerWarning(p, p.TopPer[unusable.Read].Name))
 		}
 	}
 	return found

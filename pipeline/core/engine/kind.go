@@ -21,23 +21,23 @@ import (
 
 // kinds are the kinds of windows. A plan has the first one that matches.
 var kinds = []struct {
-	matches func(planner.Opened) bool
+	matches func(*planner.Plan) bool
 	make    func(*shard) windowing
 }{
 	{ // Sessions, which end where their group pauses.
-		matches: func(plan planner.Opened) bool { return plan.Spec.Window.Kind() == spec.KindSessions },
+		matches: func(plan *planner.Plan) bool { return plan.Spec.Window.Kind() == spec.KindSessions },
 		make:    newSessions,
 	},
 	{ // Spans, which the records of another topic declare.
-		matches: func(plan planner.Opened) bool { return plan.Spec.Window.Kind() == spec.KindSpans },
+		matches: func(plan *planner.Plan) bool { return plan.Spec.Window.Kind() == spec.KindSpans },
 		make:    newSpanKind,
 	},
 	{ // Fixed windows that hand the last sample of each series on to the next window: the series state, or carry.
-		matches: func(plan planner.Opened) bool { return plan.Carries },
+		matches: func(plan *planner.Plan) bool { return plan.Carries },
 		make:    newCarrying,
 	},
 	{ // All other tumbling, hopping and calendar windows.
-		matches: func(planner.Opened) bool { return true },
+		matches: func(*planner.Plan) bool { return true },
 		make:    func(s *shard) windowing { return windowing{kind: clockKind{s}} },
 	},
 }

@@ -41,7 +41,7 @@ func load(t *testing.T, text string) *planner.Plan {
 func runAll(t *testing.T, plan *planner.Plan, parts map[stream.Partition][]*stream.Batch) []stream.Result {
 	t.Helper()
 	shards := map[string]*shard{}
-	cs := windows.NewStore(planner.Open(plan))
+	cs := windows.NewStore(plan)
 	var ids []stream.Partition
 	for id := range parts {
 		ids = append(ids, id)
@@ -50,7 +50,7 @@ func runAll(t *testing.T, plan *planner.Plan, parts map[stream.Partition][]*stre
 	for _, id := range ids {
 		name := plan.Shard(id)
 		if shards[name] == nil {
-			shards[name] = newShard(newCommon(planner.Open(plan), cs), name, plan.Sink(id.Topic))
+			shards[name] = newShard(newCommon(plan, cs), name, plan.Sink(id.Topic))
 		}
 		shards[name].restore(checkpoint.Position{Partition: id, Stop: stream.None, Checkpoint: checkpoint.Checkpoint{Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}}, 0)
 	}
@@ -189,7 +189,7 @@ func TestMaxGroups(t *testing.T) {
 			want[key]++
 		}
 		id := stream.Partition{Topic: "mount-az", ID: 0}
-		sh := newShard(newCommon(planner.Open(plan), windows.NewStore(planner.Open(plan))), "s", "s")
+		sh := newShard(newCommon(plan, windows.NewStore(plan)), "s", "s")
 		sh.restore(checkpoint.Position{Partition: id, Stop: stream.None, Checkpoint: checkpoint.Checkpoint{Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}}, 0)
 		for from := 0; from < len(events); {
 			to := min(len(events), from+1+r.IntN(9))

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
 // The records of the first rounds are gone when the spec changes. A list is then either that of a worker which has always
@@ -72,7 +70,7 @@ func TestItemsOfListsCountTowardsMaxSamples(t *testing.T) {
 	}
 
 	r = newRig(t, longPlan(t, text)).rounds(10)
-	planner.Open(r.plan).MaxSamples = 200
+	r.plan.MaxSamples = 200
 	if err := r.worker.Step(); err == nil || !strings.Contains(err.Error(), "computing collect_list, collect_set requires keeping") {
 		t.Errorf("the lists exceed max_samples, and the worker returns %v", err)
 	}

@@ -21,7 +21,7 @@ func twoSources(t *testing.T, first, second, rest string) *planner.Plan {
 	const each = ", format: json, time: {field: at, unit: ms}, fields: [a]}"
 	plan := testkit.Parsed(t, "pipelines: {p: {sources: [{"+first+each+", {"+second+each+"], idle: 'off', max_future: 10m, "+
 		"sink: {topic: '{topic}-out', format: json}, window: 1d, group_by: g, "+rest+"}}")
-	planner.Open(plan).Snapshots.Gap = 0
+	plan.Snapshots.Gap = 0
 	return plan
 }
 
@@ -105,7 +105,7 @@ func TestAColumnOfTheCarryEndsIfOpenWindowsLackItsSamples(t *testing.T) {
 		plan := longPlan(t, window+c[1])
 		positions, err := plan.Locate(both, r.commits, checkpoint.Origin{Now: r.now}, r)
 		r.must(err)
-		if got := planner.Open(plan).Baselines(positions[0].Carry.Table); !slices.Equal(got, strings.Fields(c[2])) {
+		if got := plan.Baselines(positions[0].Carry.Table); !slices.Equal(got, strings.Fields(c[2])) {
 			t.Errorf("%s for %s: %q begin with baselines, want %q", c[1], c[0], got, c[2])
 		}
 	}
@@ -139,7 +139,7 @@ func TestAFieldThatJoinsTheOperationsOfSeriesGivesAWarning(t *testing.T) {
 		if got := ranges.Over(r.now, r.now+minute).Has(stream.WindowsUncertain); got != c.isInDoubt {
 			t.Errorf("%s after %s, with %s: windows-uncertain is %v, want %v", c.to, c.from, c.computes, got, c.isInDoubt)
 		}
-		if got := planner.Open(plan).Baselines(positions[0].Carry.Table); !slices.Equal(got, strings.Fields(c.baselines)) {
+		if got := plan.Baselines(positions[0].Carry.Table); !slices.Equal(got, strings.Fields(c.baselines)) {
 			t.Errorf("%s after %s: %q begin with baselines, want %q", c.to, c.from, got, c.baselines)
 		}
 	}

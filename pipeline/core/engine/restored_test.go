@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/core/warned"
 	"github.com/aggrun/aggrun/pipeline/core/windows/spans"
@@ -73,7 +72,7 @@ func TestOffsetBeforeTheLogIsCommittedAgain(t *testing.T) {
 
 func shardOfSpans(t *testing.T) *shard {
 	const text = "pipelines: {p: {source: mount-az, operations: sum, window: {from: exposures, start: began, end: ended}}}"
-	return &shard{common: &common{plan: planner.Open(testkit.Parsed(t, text))}}
+	return &shard{common: &common{plan: testkit.Parsed(t, text)}}
 }
 
 func TestNoSpanClosesBeforeEarlyRecordsAreReadAgain(t *testing.T) {

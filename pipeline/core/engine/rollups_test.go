@@ -22,7 +22,7 @@ type replayOfRollup struct {
 
 func newReplayOfRollup(t *testing.T, more ...checkpoint.Position) *replayOfRollup {
 	plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.Rollups = []spec.Rollup{{Name: "1h", Size: time.Hour, Sink: "hours"}} })
-	plan = planner.Open(plan).With(func(p planner.Opened) { p.Cells = 1 })
+	plan = plan.With(func(p *planner.Plan) { p.Cells = 1 })
 	all := append([]checkpoint.Position{withRollup(0, 10, 0, 10), withRollup(1, 10, 10, 1e6)}, more...)
 	synced := Synced{Counts: map[string]int32{"mount-az": int32(len(all))}}
 	for _, pos := range all {
@@ -67,7 +67,7 @@ func (r *replayOfRollup) poll() {
 		return
 	}
 	b := stream.Batch{Partition: testkit.P1, Next: r.next + 40}
-	testkit.Lay(r.firstSize().plan.Plan, &b, 1)
+	testkit.Lay(r.firstSize().plan, &b, 1)
 	for ; r.next < b.Next; r.next++ {
 		b.Offsets, b.Times, b.Schemas = append(b.Offsets, r.next), append(b.Times, (41+r.next)*1e9), append(b.Schemas, 1)
 		b.Numbers[0] = append(b.Numbers[0], 1)

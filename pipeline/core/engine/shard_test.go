@@ -87,7 +87,7 @@ func feed(r *rand.Rand, t *shard, parts [][]row) {
 			left = true
 			n := min(1+r.IntN(10), len(parts[p])-next[p])
 			b := &stream.Batch{Partition: t.partitions[p].ID, Next: int64(next[p] + n)}
-			testkit.Lay(t.plan.Plan, b, 2)
+			testkit.Lay(t.plan, b, 2)
 			for i := next[p]; i < next[p]+n; i++ {
 				b.Offsets = append(b.Offsets, int64(i))
 				b.Times = append(b.Times, parts[p][i].at)
@@ -105,7 +105,7 @@ func feed(r *rand.Rand, t *shard, parts [][]row) {
 }
 
 func emptyShard(plan *planner.Plan, parts int) *shard {
-	t := newShard(newCommon(planner.Open(plan), windows.NewStore(planner.Open(plan))), "mount-az-aggregated", "mount-az-aggregated")
+	t := newShard(newCommon(plan, windows.NewStore(plan)), "mount-az-aggregated", "mount-az-aggregated")
 	for p := range parts {
 		t.restore(checkpoint.Position{Partition: stream.Partition{Topic: "mount-az", ID: int32(p)}, Stop: stream.None,
 			Checkpoint: checkpoint.Checkpoint{Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}}, 0)
@@ -212,8 +212,8 @@ func TestSmallSampleOfOtherOperations(t *testing.T) {
 // own shard, and a field without a value still has a count.
 func TestShardsOfUnlikeWidth(t *testing.T) {
 	plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.Operations = []string{"count", "max"} })
-	cs := windows.NewStore(planner.Open(plan))
-	wide, narrow := newShard(newCommon(planner.Open(plan), cs), "w", "wide-aggregated"), newShard(newCommon(planner.Open(plan), cs), "n", "narrow-aggregated")
+	cs := windows.NewStore(plan)
+	wide, narrow := newShard(newCommon(plan, cs), "w", "wide-aggregated"), newShard(newCommon(plan, cs), "n", "narrow-aggregated")
 	for _, sh := range []*shard{wide, narrow} {
 		for id := range int32(2) {
 			sh.restore(checkpoint.Position{Partition: stream.Partition{Topic: sh.sink[:len(sh.sink)-11], ID: id}, Stop: stream.None,
@@ -284,7 +284,7 @@ func TestManyUnknownSchemas(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	replay := newShard(newCommon(planner.Open(plan), windows.NewStore(planner.Open(plan))), "mount-az-aggregated", "mount-az-aggregated")
+	replay := newShard(newCommon(plan, windows.NewStore(plan)), "mount-az-aggregated", "mount-az-aggregated")
 	replay.restore(checkpoint.Position{Partition: stream.Partition{Topic: "mount-az", ID: 0}, Offset: 5000, Checkpoint: again, Stop: stream.None}, 0)
 	for _, b := range []*stream.Batch{early, bad(1, 5000)} {
 		if err := replay.applyBatch(replay.partitions[0], b, 1e18); err != nil {
@@ -319,7 +319,7 @@ func TestReplayLeavesOutRefused(t *testing.T) {
 				b.Schemas[i] = 7
 			}
 			if b.Schemas[i] != 7 || b.Offsets[i] > last {
-				want[planner.Open(plan).Pane(b.Times[i])]++
+				want[plan.Pane(b.Times[i])]++
 			}
 		}
 		if err := sh.applyBatch(p, b, 1e18); err != nil {
@@ -355,7 +355,7 @@ func TestWhoLeftComesBack(t *testing.T) {
 		}
 		goes.progress.latestEnd.Asked, left.progress.latestEnd.Asked = stream.None, stream.None
 		read(left, 1e9)
-		now += planner.Open(plan).Idle
+		now += plan.Idle
 		left.progress.latestEnd = stream.End{Stable: left.offsets.applied, High: left.offsets.applied, Asked: now}
 		read(goes, 500e9)
 		sh.advanceClosedThrough(now)

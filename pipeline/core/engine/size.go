@@ -68,7 +68,7 @@ type Size struct {
 
 // common is what the shards of one size share.
 type common struct {
-	plan  planner.Opened
+	plan  *planner.Plan
 	store *windows.Store // evaluates the spec's expressions, accumulates rows, and computes results
 	// observer watches counters and gauges for signs of a wrong spec. It is nil unless the plan has such series.
 	observer *serieschecks.Observer
@@ -104,7 +104,7 @@ type common struct {
 	witness *witnessing
 }
 
-func newCommon(plan planner.Opened, store *windows.Store) *common {
+func newCommon(plan *planner.Plan, store *windows.Store) *common {
 	return &common{
 		plan:       plan,
 		store:      store,
@@ -113,7 +113,7 @@ func newCommon(plan planner.Opened, store *windows.Store) *common {
 	}
 }
 
-func newSize(plan planner.Opened, poll *lastPoll, closeOpen bool) *Size {
+func newSize(plan *planner.Plan, poll *lastPoll, closeOpen bool) *Size {
 	size := &Size{
 		lastPoll:         poll,
 		common:           newCommon(plan, windows.NewStore(plan)),

@@ -52,7 +52,7 @@ func longPlan(t testing.TB, text string) *planner.Plan {
 		source, text = "", source
 	}
 	plan := testkit.Parsed(t, "pipelines: {p: {source: {"+source+"topics: [t], format: json, time: {field: at, unit: ms}}, idle: 'off', max_future: 10m, sink: {format: json}, "+text+"}}")
-	planner.Open(plan).Snapshots.Gap = 0
+	plan.Snapshots.Gap = 0
 	return plan
 }
 
@@ -379,7 +379,7 @@ func TestSnapshotsThatCannotBeUsed(t *testing.T) {
 		{"window: 1h, min_sample_size: 2, small_sample: first_value", func(r *rig) { r.state.Damage(r.state.Extent().End - 1) }, "snapshot is damaged"},
 		{"window: 1h, min_sample_size: 2, small_sample: first_value", func(r *rig) { r.state.Trim(math.MaxInt64) }, "no longer in the state topic"},
 		{"window: 1h, min_sample_size: 2, small_sample: first_value", func(r *rig) { r.ends[both[0]]++ }, "snapshot ends at offset"},
-		{"window: 1h, min_sample_size: 2, small_sample: first_value", func(r *rig) { planner.Open(r.plan).Offset = minute }, "different time zone data"},
+		{"window: 1h, min_sample_size: 2, small_sample: first_value", func(r *rig) { r.plan.Offset = minute }, "different time zone data"},
 	} {
 		r := newRig(t, longPlan(t, base+"window: 1h, min_sample_size: 2, small_sample: first_value"))
 		for round := range uint64(3) {
@@ -423,8 +423,8 @@ func TestOnlySnapshotsNearMaxReplayDoNotWait(t *testing.T) {
 		"window: 1mo, max_replay: 1000":               false,
 	} {
 		plan := longPlan(t, text+", operations: [mean]")
-		planner.Open(plan).Snapshots.Gap = 10e9
-		planner.Open(plan).Snapshots.Next = 100 // So the records below make a snapshot due under any max_replay.
+		plan.Snapshots.Gap = 10e9
+		plan.Snapshots.Next = 100 // So the records below make a snapshot due under any max_replay.
 		r := newRig(t, plan)
 		rng := rand.New(rand.NewPCG(1, 1))
 		r.round(rng)

@@ -293,12 +293,12 @@ func TestStoppedKeepsSamples(t *testing.T) {
 	w := NewWorker(c.plan, c, false)
 	c.refuses["mount-az-aggregated"] = true
 	c.steps(t, w, 10*time.Second)
-	planner.Open(plan).MaxSamples = 5 // the blocked shard has as many, and the other one up to 5
+	plan.MaxSamples = 5 // the blocked shard has as many, and the other one up to 5
 	c.steps(t, w, time.Minute)
 	if n := len(c.of("mount-el-aggregated")); n < 100 {
 		t.Errorf("%d results of the other shard", n)
 	}
-	planner.Open(plan).MaxSamples = 2
+	plan.MaxSamples = 2
 	var err error
 	for err == nil && c.now < 1e18+100e9 {
 		err = w.Step()
@@ -322,11 +322,11 @@ func TestStoppedCrowdsNobody(t *testing.T) {
 	if halted != w.firstSize().pending.heldBlocked || halted.Cells == 0 || halted.Values == 0 || all.Cells < halted.Cells || all.Values < halted.Values {
 		t.Fatalf("%+v of %+v are held by the blocked shard, counted as %+v", halted, all, w.firstSize().pending.heldBlocked)
 	}
-	planner.Open(plan).Cells, planner.Open(plan).MaxSamples = (all.Cells-halted.Cells)/2+1, 2*(all.Values-halted.Values)
-	if w.firstSize().store.Crowded() || all.Cells/2 < planner.Open(plan).Cells || all.Values <= planner.Open(plan).MaxSamples/2 {
-		t.Errorf("crowded: %v, by %+v where there is room for %d states and %d values", w.firstSize().store.Crowded(), all, planner.Open(plan).Cells, planner.Open(plan).MaxSamples)
+	plan.Cells, plan.MaxSamples = (all.Cells-halted.Cells)/2+1, 2*(all.Values-halted.Values)
+	if w.firstSize().store.Crowded() || all.Cells/2 < plan.Cells || all.Values <= plan.MaxSamples/2 {
+		t.Errorf("crowded: %v, by %+v where there is room for %d states and %d values", w.firstSize().store.Crowded(), all, plan.Cells, plan.MaxSamples)
 	}
-	planner.Open(plan).MaxSamples = 1000
+	plan.MaxSamples = 1000
 	clear(c.refuses)
 	c.steps(t, w, 2*time.Minute)
 	if w.firstSize().pending.heldBlocked != (windows.Holding{}) {

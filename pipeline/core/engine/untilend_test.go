@@ -50,7 +50,7 @@ func TestUntilEndIsReached(t *testing.T) {
 		advance := 1 + random.Int64N(5)
 		w := stream.Windows{Size: advance * (1 + random.Int64N(4)), Advance: advance, Offset: random.Int64N(advance)}
 		plan := testkit.Compiled(t, nil)
-		planner.Open(plan).Windows, planner.Open(plan).Grace, planner.Open(plan).MaxResults = w, random.Int64N(8), 1+random.IntN(3)
+		plan.Windows, plan.Grace, plan.MaxResults = w, random.Int64N(8), 1+random.IntN(3)
 		closeOpen, closed := random.IntN(2) == 0, int64(stream.None)
 		if random.IntN(2) == 0 {
 			closed = random.Int64N(30) - 15 // may be inside a window
@@ -91,7 +91,7 @@ func TestUntilEndIsReached(t *testing.T) {
 		}
 		for _, at := range all {
 			for end := w.FirstEnd(w.Pane(at)); end <= w.LastEnd(w.Pane(at)); end += w.Advance {
-				if end > closed && (closeOpen || end <= high-planner.Open(plan).Grace) {
+				if end > closed && (closeOpen || end <= high-plan.Grace) {
 					want[end] = true
 				}
 			}
@@ -100,7 +100,7 @@ func TestUntilEndIsReached(t *testing.T) {
 		steps := 0
 		for ; ; steps++ {
 			if steps == 400 {
-				t.Fatalf("seed %d: %+v, grace %d, committed-through %d, close-open %v: not through; committed %+v", seed, w, planner.Open(plan).Grace, closed, closeOpen, g.committed)
+				t.Fatalf("seed %d: %+v, grace %d, committed-through %d, close-open %v: not through; committed %+v", seed, w, plan.Grace, closed, closeOpen, g.committed)
 			}
 			if err := worker.Step(); err != nil {
 				t.Fatal(err)
@@ -114,11 +114,11 @@ func TestUntilEndIsReached(t *testing.T) {
 		}
 		for end := range want {
 			if g.ends[end] != 1 {
-				t.Fatalf("seed %d: %+v, grace %d, committed-through %d, close-open %v: the window to %d was written %d times", seed, w, planner.Open(plan).Grace, closed, closeOpen, end, g.ends[end])
+				t.Fatalf("seed %d: %+v, grace %d, committed-through %d, close-open %v: the window to %d was written %d times", seed, w, plan.Grace, closed, closeOpen, end, g.ends[end])
 			}
 		}
 		if len(g.ends) != len(want) {
-			t.Fatalf("seed %d: %+v, grace %d, committed-through %d, close-open %v: wrote %v, want %v", seed, w, planner.Open(plan).Grace, closed, closeOpen, g.ends, want)
+			t.Fatalf("seed %d: %+v, grace %d, committed-through %d, close-open %v: wrote %v, want %v", seed, w, plan.Grace, closed, closeOpen, g.ends, want)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 func (s *shard) reads(tb testing.TB, p *partition, at int64, times ...int64) {
 	tb.Helper()
 	b := &stream.Batch{Partition: p.ID, Next: p.offsets.applied + int64(len(times))}
-	testkit.Lay(s.plan.Plan, b, 2)
+	testkit.Lay(s.plan, b, 2)
 	for i, second := range times {
 		b.Offsets, b.Times, b.Schemas = append(b.Offsets, p.offsets.applied+int64(i)), append(b.Times, second*1e9), append(b.Schemas, 1)
 		for c := range b.Numbers {

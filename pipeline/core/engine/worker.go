@@ -45,13 +45,13 @@ func NewWorker(plan *planner.Plan, client Client, closeOpen bool) *Worker {
 		lastPoll:    &lastPoll{now: stream.None},
 		client:      client,
 		endsAskedAt: stream.None,
-		dedup:       newDedupWork(planner.Open(plan)),
+		dedup:       newDedupWork(plan),
 	}
 	for i, planOfSize := range plan.Sizes() {
-		size := newSize(planner.Open(planOfSize), w.lastPoll, closeOpen)
+		size := newSize(planOfSize, w.lastPoll, closeOpen)
 		size.isRollup = i > 0
 		size.rollups = len(plan.Sizes()) - 1
-		size.readsTables = planner.Open(plan).ReadsTables()
+		size.readsTables = plan.ReadsTables()
 		// Such a client takes the results of a very large window in several pages, so they need not all be listed at
 		// once.
 		if paged, ok := client.(Paged); ok && paged.TakesPages() {
@@ -60,7 +60,7 @@ func NewWorker(plan *planner.Plan, client Client, closeOpen bool) *Worker {
 		w.sizes = append(w.sizes, size)
 	}
 	// The observers look for signs that the spec does not fit its counters and gauges.
-	w.firstSize().observer = serieschecks.NewObserver(planner.Open(plan))
+	w.firstSize().observer = serieschecks.NewObserver(plan)
 	for _, rollup := range w.sizes[1:] {
 		rollup.observer = w.firstSize().observer.ForRollup(rollup.plan)
 	}

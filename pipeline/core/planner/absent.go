@@ -37,7 +37,7 @@ type Absence struct {
 }
 
 // Absences returns the places that CheckFields and CheckNames may report because no schema has their field.
-func (p Opened) Absences(schemas func(source int) []Schema) (all []Absence) {
+func (p *Plan) Absences(schemas func(source int) []Schema) (all []Absence) {
 	for source, s := range p.Sources {
 		known := schemas(source)
 		for _, n := range slices.Concat(s.needs, s.listedFields(), s.settingNames(), s.unmatchedMissing(known)) {

@@ -89,14 +89,14 @@ func (cc callCompiler) aggregate(text string, o expression.Options) (errs spec.E
 		}
 		a.calls = append(a.calls, i)
 		if bad == nil {
-			bad = cc.misreadInAggregate(checked, r, cc.parts.Calls[i].Input)
+			bad = cc.misreadInAggregate(checked, r, cc.Calls[i].Input)
 		}
 		if errs = append(errs, bad...); bad == nil && r.Type == expression.Value && checked.Type == expression.Value {
-			a.chooses = append(a.chooses, cc.parts.Calls[i].Input)
+			a.chooses = append(a.chooses, cc.Calls[i].Input)
 		}
 		return i
 	}, o)
-	cc.parts.Aggregates = append(cc.parts.Aggregates, a)
+	cc.Aggregates = append(cc.Aggregates, a)
 	return errs
 }
 
@@ -130,10 +130,10 @@ func (p *Plan) parseAggregates() (errs spec.Errors) {
 func (p *Plan) addInput(id inputID, operated bool) int {
 	in := input{inputID: id}
 	if operated {
-		in.Kinds, in.operated = slices.Clone(p.parts.Kinds), true
+		in.Kinds, in.operated = slices.Clone(p.Kinds), true
 	}
-	p.parts.Inputs = append(p.parts.Inputs, in)
-	return len(p.parts.Inputs) - 1
+	p.Inputs = append(p.Inputs, in)
+	return len(p.Inputs) - 1
 }
 
 // operateDerived computes the operations of derived fields too.

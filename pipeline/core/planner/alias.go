@@ -11,7 +11,7 @@ import (
 // them to. A schema may have one of them as an alias. exclude_fields is not among them: what a spec
 // leaves out under its old name stays in under the other.
 func (p *Plan) Names(source int) map[string]string {
-	s := p.parts.Sources[source]
+	s := p.Sources[source]
 	names := map[string]string{}
 	for _, path := range s.paths() {
 		name, _, _ := strings.Cut(path, ".")

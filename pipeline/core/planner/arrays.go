@@ -132,7 +132,7 @@ func (s *Source) listsArray(array string, e stream.Elementwise) bool {
 
 // ListedArrays returns the fields of the arrays that a source names without a pattern.
 func ListedArrays(p *Plan, source int) (fields []stream.Field) {
-	s := p.parts.Sources[source]
+	s := p.Sources[source]
 	for _, sel := range s.arrays {
 		if !sel.glob && !s.excludes(sel.text) {
 			fields = append(fields, s.arrayField(stream.Field{}, sel.text, sel.elements))
@@ -154,7 +154,7 @@ func MustBeNumbers(p *Plan, source int) []string {
 // OpensArray is Opens for an array in plain JSON. It reports whether the array has operations in the way e, although the
 // spec does not list it. A listed array has its column from the start, so it never joins.
 func OpensArray(p *Plan, source int, at string, inner bool, e stream.Elementwise) bool {
-	s := p.parts.Sources[source]
+	s := p.Sources[source]
 	if len(p.Operations) == 0 || !stream.CanJoin(at) {
 		return false
 	}
@@ -166,7 +166,7 @@ func OpensArray(p *Plan, source int, at string, inner bool, e stream.Elementwise
 func JoiningArrays(p *Plan, source int, at string) (fields []stream.Field) {
 	for _, e := range stream.Elementwises {
 		if OpensArray(p, source, at, false, e) || OpensArray(p, source, at, true, e) {
-			fields = append(fields, p.parts.Sources[source].arrayField(stream.Field{}, at, e))
+			fields = append(fields, p.Sources[source].arrayField(stream.Field{}, at, e))
 		}
 	}
 	return fields

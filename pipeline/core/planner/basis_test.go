@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 )
 
@@ -13,7 +12,7 @@ func TestStoredBases(t *testing.T) {
 	const text = `pipelines: {p: {source: {topics: a, format: json, time: t, where: "x > 0", unique: n}, group_by: id, window: 1h, operations: sum, updates: {revise: 2d}}}`
 	const stored = 4286258931
 	basis := func(old, changed string) uint32 {
-		return planner.Open(testkit.Parsed(t, strings.Replace(text, old, changed, 1))).Sources[0].Basis
+		return testkit.Parsed(t, strings.Replace(text, old, changed, 1)).Sources[0].Basis
 	}
 	for _, same := range [][2]string{{"", ""}, {"x > 0", "(x)>0"}, {"1h", "60m"}, {"sum", "max"}, {"2d", "9d"}, {"topics: a", "topics: b"}} {
 		if got := basis(same[0], same[1]); got != stored {

@@ -19,7 +19,7 @@ import (
 type call struct {
 	name, key string // of the function, and of the call
 	As        expression.Type
-	Input     int // in parts.Inputs; -1: count() of records, or a function of the window
+	Input     int // in Plan.Inputs; -1: count() of records, or a function of the window
 	Slot      int // the index of its kind in the input's kinds
 	Value     func(functions.Accumulator) (float64, bool)
 	Text      func(functions.Accumulator) []byte           // nil: it gives no string
@@ -55,7 +55,7 @@ func (cc callCompiler) check(c *expression.Call) (expression.Type, spec.Errors) 
 
 // compile gives the index of a call that is read in a type, and adds it the first time.
 func (cc callCompiler) compile(c *expression.Call, as expression.Type) (int, spec.Errors) {
-	if i := slices.IndexFunc(cc.parts.Calls, func(have call) bool { return have.key == c.Key && have.As == as }); i >= 0 {
+	if i := slices.IndexFunc(cc.Calls, func(have call) bool { return have.key == c.Key && have.As == as }); i >= 0 {
 		return i, nil
 	}
 	made := call{name: c.Function.Name, key: c.Key, As: as, Input: -1, Value: c.Value, OfWindow: c.Function.OfWindow, OfTotal: c.Function.OfTotal}
@@ -68,15 +68,15 @@ func (cc callCompiler) compile(c *expression.Call, as expression.Type) (int, spe
 			return 0, errs
 		}
 		made.Input = cc.inputs(x)
-		in, kind := &cc.parts.Inputs[made.Input], c.Function.Kind
+		in, kind := &cc.Inputs[made.Input], c.Function.Kind
 		if in.Text || in.Mixed {
 			kind, made.Text = c.Function.TextKind, c.Function.Text
 		}
 		made.Items = c.Function.Items
 		made.Slot = kindSlot(&in.Kinds, kind)
 	}
-	cc.parts.Calls = append(cc.parts.Calls, made)
-	return len(cc.parts.Calls) - 1, nil
+	cc.Calls = append(cc.Calls, made)
+	return len(cc.Calls) - 1, nil
 }
 
 // inputs gives the input of x, and connects it to that of y, if the call has one.
@@ -95,7 +95,7 @@ func (cc callCompiler) inputs(x argument) int {
 	}
 	y, _ := cc.argument(x.Y, expression.Any) // check has seen the errors
 	j := cc.input(y, second, spreads)
-	in := cc.parts.Inputs
+	in := cc.Inputs
 	in[i].Paired, in[i].Y = true, j
 	in[j].ranks = in[j].ranks || x.Function.Takes == functions.ValueAndNumber
 	return i
@@ -127,19 +127,19 @@ func (cc callCompiler) input(a argument, id inputID, spreads []Spread) int {
 	id.as = a.as
 	inTexts := a.as == expression.Text || a.as == expression.Value
 	id.Mixed = inTexts && (a.Function.Takes == functions.Values || a.Function.Takes == functions.ValueAndNumber)
-	if i := slices.IndexFunc(cc.parts.Inputs, func(in input) bool { return in.inputID == id }); i >= 0 {
+	if i := slices.IndexFunc(cc.Inputs, func(in input) bool { return in.inputID == id }); i >= 0 {
 		return i
 	}
 	_, bare := a.Arg.Field()
 	hasSettings := id.maxRate != 0 || id.modulus != 0 || id.Limit != 0
 	i := cc.addInput(id, bare && a.as == expression.Number && a.Y == nil && !hasSettings && spreads == nil && len(cc.sources) == 1)
-	cc.parts.Inputs[i].Text, cc.parts.Inputs[i].Spread = inTexts && !id.Mixed, spreads != nil
-	cc.parts.Inputs[i].argument = a.ArgKey
-	cc.parts.Inputs[i].reads = a.Arg.Names()
+	cc.Inputs[i].Text, cc.Inputs[i].Spread = inTexts && !id.Mixed, spreads != nil
+	cc.Inputs[i].argument = a.ArgKey
+	cc.Inputs[i].reads = a.Arg.Names()
 	for j, d := range cc.sources {
-		to := Argument{meaning: d.meaningOf(a.Call, cc.parts.Inputs[i]), Slot: Absent, Text: inTexts, Tagged: a.as == expression.Value}
+		to := Argument{meaning: d.meaningOf(a.Call, cc.Inputs[i]), Slot: Absent, Text: inTexts, Tagged: a.as == expression.Value}
 		to.values = meaningOfNumber(a.Arg.Digest(d.digestOutside))
-		unwrapped := cc.parts.Inputs[i]
+		unwrapped := cc.Inputs[i]
 		unwrapped.modulus = 0
 		to.withoutModulus = d.meaningOf(a.Call, unwrapped)
 		if spreads != nil {
@@ -248,7 +248,7 @@ func (d *sourceCompiler) take(i int, at string, c *expression.Call, arg *parsed,
 			a.field = name
 		}
 	}
-	if d.plan.parts.Inputs[i].operated && arg == nil {
+	if d.plan.Inputs[i].operated && arg == nil {
 		d.bare[name] = i
 	}
 	d.args = append(d.args, arg)

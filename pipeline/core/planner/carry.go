@@ -29,7 +29,7 @@ func maxGapOf(p spec.Pipeline, w stream.Windows, least int64) int64 {
 
 // compileSeries adds the names of series to the key of a group state, after those of group_by.
 func (p *Plan) compileSeries(compilers []*sourceCompiler) (errs spec.Errors) {
-	p.parts.Keys = len(p.parts.Groups)
+	p.Keys = len(p.Groups)
 	for i, written := range p.Spec.Series {
 		at := fmt.Sprintf("series[%d]", i)
 		if slices.Contains(p.Spec.GroupBy, written) {
@@ -45,7 +45,7 @@ func (p *Plan) compileSeries(compilers []*sourceCompiler) (errs spec.Errors) {
 
 // addSeries adds a value to the key of a group state.
 func (p *Plan) addSeries(compilers []*sourceCompiler, at, written string) spec.Errors {
-	p.parts.Keys++
+	p.Keys++
 	name, entries := stream.ObjectOf(written)
 	for _, d := range compilers {
 		if wrong := d.addGroup(at, name, entries); wrong != "" {
@@ -60,13 +60,13 @@ const seriesFunctions = "increase, increase_if, rate, delta, integral or time_we
 
 // compileCarry decides whether the plan carries anything, and refuses settings that have no use without.
 func (p *Plan) compileCarry(compilers []*sourceCompiler) (errs spec.Errors) {
-	follows, byClock := len(Open(p).CarriedFunctions()) > 0, p.Spec.Window.Kind() == spec.KindClock
+	follows, byClock := len(p.CarriedFunctions()) > 0, p.Spec.Window.Kind() == spec.KindClock
 	errs = p.checkBaseline()
-	p.parts.Carries, p.parts.FollowsInside = byClock && (follows || p.Spec.Window.Empty), !byClock && follows
-	p.parts.FollowsAcross = byClock && follows
-	p.parts.MaxGap = maxGapOf(p.Spec, p.parts.Windows, defaultMaxGap)
-	if p.parts.DifferenceGap = p.parts.MaxGap; Open(p).has(stream.IsDifference) {
-		p.parts.DifferenceGap = maxGapOf(p.Spec, p.parts.Windows, defaultDifferenceGap)
+	p.Carries, p.FollowsInside = byClock && (follows || p.Spec.Window.Empty), !byClock && follows
+	p.FollowsAcross = byClock && follows
+	p.MaxGap = maxGapOf(p.Spec, p.Windows, defaultMaxGap)
+	if p.DifferenceGap = p.MaxGap; p.has(stream.IsDifference) {
+		p.DifferenceGap = maxGapOf(p.Spec, p.Windows, defaultDifferenceGap)
 	}
 	if len(p.Spec.Series) > 0 && !follows {
 		errs = append(errs, p.Spec.Errorf("series", "applies only to %s, which this pipeline does not use. Remove "+
@@ -75,12 +75,12 @@ func (p *Plan) compileCarry(compilers []*sourceCompiler) (errs spec.Errors) {
 	if p.Spec.MaxGap > 0 && !byClock && !follows {
 		errs = append(errs, p.Spec.Errorf("max_gap",
 			"with window.from, this setting applies only to %s, which this pipeline does not use. Remove it", seriesFunctions))
-	} else if p.Spec.MaxGap > 0 && byClock && !p.parts.Carries {
+	} else if p.Spec.MaxGap > 0 && byClock && !p.Carries {
 		errs = append(errs, p.Spec.Errorf("max_gap",
 			"applies only to window.empty and to %s, which this pipeline does not use. Remove this setting", seriesFunctions))
 	}
-	if p.parts.Carries {
-		p.parts.CarryMark = checkpoint.MarkOfCarry(p.Spec)
+	if p.Carries {
+		p.CarryMark = checkpoint.MarkOfCarry(p.Spec)
 	}
 	if p.Spec.Window.Empty && byClock {
 		p.trackPresence(compilers)
@@ -95,9 +95,9 @@ const presenceCall = "delta(0)"
 // trackPresence adds the presenceCall, unless the spec has the same call.
 func (p *Plan) trackPresence(compilers []*sourceCompiler) {
 	_, calls, _ := p.parser().ParseAggregates(presenceCall)
-	written := len(p.parts.Calls)
+	written := len(p.Calls)
 	i, _ := callCompiler{p, "window.empty", compilers}.compile(calls[0], expression.Number) // a constant has no errors
-	p.parts.Calls[i].presence = i >= written
+	p.Calls[i].presence = i >= written
 }
 
 // refuseElements refuses a function that follows a series, if its argument has several values at a time.
@@ -111,10 +111,10 @@ func (cc callCompiler) refuseElements(c *expression.Call) spec.Errors {
 }
 
 // CarriedFunctions names the functions of the spec that depend on earlier windows.
-func (p Opened) CarriedFunctions() []string { return p.functionsOf(functions.Kind.Carried) }
+func (p *Plan) CarriedFunctions() []string { return p.functionsOf(functions.Kind.Carried) }
 
 // FunctionOf returns the name of the function in the call with an index, or "" for the presenceCall.
-func (p Opened) FunctionOf(call int) string {
+func (p *Plan) FunctionOf(call int) string {
 	if p.Calls[call].presence {
 		return ""
 	}
@@ -123,7 +123,7 @@ func (p Opened) FunctionOf(call int) string {
 
 // reachOfSample returns for how long after a sample the results of its series depend on it, in ns. The next sample may
 // come after the longest gap, and rate then repeats that step for a while if the series is silent again.
-func (p Opened) reachOfSample() int64 {
+func (p *Plan) reachOfSample() int64 {
 	if !slices.Contains(p.CarriedFunctions(), "rate") {
 		return p.DifferenceGap
 	}
@@ -132,13 +132,13 @@ func (p Opened) reachOfSample() int64 {
 }
 
 // leadIn returns how far the plan looks back. It is called after addStarts, which finds out whether counters have start times.
-func (p Opened) leadIn() checkpoint.LeadIn {
+func (p *Plan) leadIn() checkpoint.LeadIn {
 	return checkpoint.LeadIn{Least: p.leastLeadIn(), Reach: p.reachOfSample(), CountsFirstSamples: p.CountsFirstSamples()}
 }
 
 // leastLeadIn returns how long before its first window a new pipeline reads at least, in ns. That suffices for a series that
 // reports once an hour. With rate, such a series needs two samples, since a window without any repeats its last step.
-func (p Opened) leastLeadIn() int64 {
+func (p *Plan) leastLeadIn() int64 {
 	switch {
 	case !p.FollowsAcross:
 		return 0
@@ -149,10 +149,10 @@ func (p Opened) leastLeadIn() int64 {
 }
 
 // has reports whether a function of the spec reads some kinds of accumulator.
-func (p Opened) has(wanted func(functions.Kind) bool) bool { return len(p.functionsOf(wanted)) > 0 }
+func (p *Plan) has(wanted func(functions.Kind) bool) bool { return len(p.functionsOf(wanted)) > 0 }
 
 // functionsOf names the functions of the spec that read some kinds of accumulator, sorted.
-func (p Opened) functionsOf(wanted func(functions.Kind) bool) (names []string) {
+func (p *Plan) functionsOf(wanted func(functions.Kind) bool) (names []string) {
 	for _, fn := range p.Operations {
 		if wanted(fn.Kind) {
 			names = append(names, fn.Name)
@@ -168,6 +168,6 @@ func (p Opened) functionsOf(wanted func(functions.Kind) bool) (names []string) {
 }
 
 // Lasts reports whether a sample still holds at the start of a window, and its group is still known.
-func (p Opened) Lasts(sample, start int64) bool {
+func (p *Plan) Lasts(sample, start int64) bool {
 	return sample != stream.None && (sample >= start || uint64(start)-uint64(sample) < uint64(p.MaxGap))
 }

@@ -25,7 +25,7 @@ type ChangeSum struct {
 var afterInPath = regexp.MustCompile(`^(.*\.)?after\.`)
 
 // ChangeSum returns false if the source reads nothing in an object called after, or if nothing is added up.
-func (p Opened) ChangeSum(source int) (sum ChangeSum, ok bool) {
+func (p *Plan) ChangeSum(source int) (sum ChangeSum, ok bool) {
 	s := p.Sources[source]
 	paths := s.pathsInRecord()
 	i := slices.IndexFunc(paths, afterInPath.MatchString)
@@ -43,7 +43,7 @@ func (p Opened) ChangeSum(source int) (sum ChangeSum, ok bool) {
 }
 
 // addingFunctions names the functions of the plan that add records up. Sums come before counts.
-func (p Opened) addingFunctions() []string {
+func (p *Plan) addingFunctions() []string {
 	all := slices.Clone(p.Spec.Operations)
 	for _, c := range p.Calls {
 		all = append(all, c.name)
@@ -62,7 +62,7 @@ func (p Opened) addingFunctions() []string {
 
 // tellsChangesApart reports whether op is a group, or an expression has the op of inserts or of updates. To
 // leave out snapshots or deletions is no such choice.
-func (p Opened) tellsChangesApart(s *Source, op string) bool {
+func (p *Plan) tellsChangesApart(s *Source, op string) bool {
 	isInsertOrUpdate := func(_ string, part expression.Part) bool {
 		return slices.Contains([]string{`"c"`, `"u"`, `matches "c"`, `matches "u"`}, SymbolOf(part))
 	}

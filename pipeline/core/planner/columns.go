@@ -12,7 +12,7 @@ import (
 // This file names the columns of the carry, and finds those that continue the columns of another version of the spec.
 
 // ColumnOf returns the column of the carry that a call reads. Only a call with OfTotal has one.
-func (p Opened) ColumnOf(call int) carry.Column {
+func (p *Plan) ColumnOf(call int) carry.Column {
 	input := p.Calls[call].Input
 	var meanings, values []uint64
 	for _, s := range p.Sources {
@@ -29,7 +29,7 @@ func (p Opened) ColumnOf(call int) carry.Column {
 }
 
 // ColumnOfField returns the column of the carry that the operations of a field read.
-func (p Opened) ColumnOfField(source int, f stream.Field) carry.Column {
+func (p *Plan) ColumnOfField(source int, f stream.Field) carry.Column {
 	c := carry.Column{Name: carry.Name{Source: source, Text: f.Path}, Field: f}
 	if f.Slot == Absent { // it is derived
 		c.Meaning = uint64(p.Sources[source].Inputs[f.Input].meaning)
@@ -39,7 +39,7 @@ func (p Opened) ColumnOfField(source int, f stream.Field) carry.Column {
 
 // continuations returns the columns of the plan that continue a column of a stored carry. otherFields reports whether
 // the version that stored it took other fields, and moves say where its sources are now.
-func (p Opened) continuations(stored carry.Column, otherFields bool, moves checkpoint.Moves) (own []carry.Continuation) {
+func (p *Plan) continuations(stored carry.Column, otherFields bool, moves checkpoint.Moves) (own []carry.Continuation) {
 	if stored.Source == carry.Argument {
 		return p.continuationsIn(stored, otherFields, moves)
 	}
@@ -51,7 +51,7 @@ func (p Opened) continuations(stored carry.Column, otherFields bool, moves check
 }
 
 // addsModulus reports whether an input has a modulus, and otherwise means what a stored column does.
-func (p Opened) addsModulus(input int, stored carry.Column, moves checkpoint.Moves) bool {
+func (p *Plan) addsModulus(input int, stored carry.Column, moves checkpoint.Moves) bool {
 	var meanings []uint64
 	for _, s := range p.Sources {
 		meanings = append(meanings, uint64(s.Inputs[input].withoutModulus))
@@ -60,7 +60,7 @@ func (p Opened) addsModulus(input int, stored carry.Column, moves checkpoint.Mov
 }
 
 // continuationsIn is continuations for a column whose Source is that of this plan.
-func (p Opened) continuationsIn(stored carry.Column, otherFields bool, moves checkpoint.Moves) (own []carry.Continuation) {
+func (p *Plan) continuationsIn(stored carry.Column, otherFields bool, moves checkpoint.Moves) (own []carry.Continuation) {
 	meant, operated := stored, slices.ContainsFunc(p.Kinds, functions.Kind.Carried)
 	if stored.Meaning == 0 && stored.Source >= 0 && stored.Source < len(p.Sources) && !derives(p.Sources[stored.Source].Spec, stored.Text) {
 		s := p.Sources[stored.Source]

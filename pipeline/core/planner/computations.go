@@ -62,7 +62,7 @@ func addendsOf(part expression.Part, inSum bool) (names []string) {
 }
 
 // Computations returns each computation after those that it reads. It leaves out expect, which changes no result.
-func (p Opened) Computations(s *Source) (all []Computation) {
+func (p *Plan) Computations(s *Source) (all []Computation) {
 	keys := derivedReads(slices.Concat(s.Groups, s.Matches, s.Unique.by))
 	for _, in := range s.instances {
 		c := Computation{Path: s.Spec.Path + ".derive." + in.name, Expr: in.expr, operands: in.operands}

@@ -15,14 +15,14 @@ import (
 const writePi = "if you meant the constant, write `3.141592653589793` in its place"
 
 // meansPi reports whether a field that records lack may stand for the number. It does not if it is alone, as in mean(pi).
-func (p Opened) meansPi(s *Source, name string) bool {
+func (p *Plan) meansPi(s *Source, name string) bool {
 	return strings.EqualFold(name, "pi") && p.hasPart(s, func(_ string, part expression.Part) bool {
 		return slices.ContainsFunc(part.Operands(), func(operand expression.Part) bool { return operand.String() == name })
 	})
 }
 
 // ConstantWarning returns a warning about a field that no record of a source has had, if it seems to mean a constant.
-func ConstantWarning(p Opened, source int, f ReadField) []finding.Finding {
+func ConstantWarning(p *Plan, source int, f ReadField) []finding.Finding {
 	if f.Optional || !p.meansPi(p.Sources[source], f.Name) {
 		return nil
 	}

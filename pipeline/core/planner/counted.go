@@ -12,12 +12,12 @@ import (
 // That is meant if another function has the same argument, as in count_if(slow) / count(slow).
 func CountWarnings(p *Plan) (found []finding.Finding) {
 	usedOtherwise := map[string]bool{}
-	for _, a := range p.parts.Aggregates {
+	for _, a := range p.Aggregates {
 		for _, c := range a.written {
 			usedOtherwise[c.ArgKey] = usedOtherwise[c.ArgKey] || c.Function.Name != "count"
 		}
 	}
-	for _, a := range p.parts.Aggregates {
+	for _, a := range p.Aggregates {
 		for _, c := range a.written {
 			if c.Arg == nil || usedOtherwise[c.ArgKey] {
 				continue
@@ -43,7 +43,7 @@ func (p *Plan) countedCondition(arg *expression.Tree) string {
 		return root.Operands()[0].String()
 	}
 	name, _ := arg.Field()
-	for _, s := range p.parts.Sources {
+	for _, s := range p.Sources {
 		tree := cmp.Or(Derivation(s, name), arg)
 		checked, err := tree.Infer(s.scope, expression.Any)
 		if err == nil && checked.Type == expression.Boolean && !slices.ContainsFunc(PartsOf(tree.Root()), isNil) {

@@ -16,7 +16,7 @@ func isCounter(k functions.Kind) bool { return k == functions.Counter }
 
 // HasCondition reports whether the second argument of an input is the condition of a counter. A sample counts
 // without one too: if it were left out, the step after it would count by the condition of the sample before.
-func (p Opened) HasCondition(input int) bool {
+func (p *Plan) HasCondition(input int) bool {
 	return p.Inputs[input].Paired && slices.ContainsFunc(p.Inputs[input].Kinds, isCounter)
 }
 
@@ -31,7 +31,7 @@ type Starts struct {
 // as they are keeps these too. They are compared with event times, so they count only beside the point's own time.
 func (p *Plan) addStarts(compilers []*sourceCompiler) {
 	for _, d := range compilers {
-		if d.Spec.Format.HasExtra(spec.StartTimeField) && d.hasOwnTime() && Open(p).has(isCounter) {
+		if d.Spec.Format.HasExtra(spec.StartTimeField) && d.hasOwnTime() && p.has(isCounter) {
 			d.Starts = &Starts{
 				Time:        d.column(spec.StartTimeField, stream.Number),
 				Monotonic:   d.column(spec.MonotonicField, stream.Number),
@@ -40,13 +40,13 @@ func (p *Plan) addStarts(compilers []*sourceCompiler) {
 			if d.Spec.IgnoreStartTimes {
 				d.Starts.Time = Absent
 			}
-			p.parts.Starts = len(p.parts.Inputs)
+			p.Starts = len(p.Inputs)
 		}
 	}
-	if p.parts.Starts == Absent {
+	if p.Starts == Absent {
 		return
 	}
-	p.parts.Inputs = append(p.parts.Inputs, input{inputID: inputID{of: startTimes}})
+	p.Inputs = append(p.Inputs, input{inputID: inputID{of: startTimes}})
 	for _, d := range compilers {
 		d.args, d.Inputs = append(d.args, nil), append(d.Inputs, Argument{meaning: meaningOfNumber(digest(startTimes)), Slot: Absent})
 	}
@@ -58,7 +58,7 @@ func (s *Source) hasOwnTime() bool { return s.Spec.Time == nil || s.Spec.Time.Fi
 
 // undescribedInputs is how many inputs a snapshot without a description has: those releases read no start times,
 // and had no expect.
-func (p Opened) undescribedInputs() int {
+func (p *Plan) undescribedInputs() int {
 	if p.Starts == Absent {
 		return len(p.Inputs) - len(p.Failures)
 	}
@@ -71,7 +71,7 @@ const counterFunctions = "increase, increase_if and rate"
 func (p *Plan) checkBaseline() spec.Errors {
 	switch kind := p.Spec.Window.Kind(); {
 	case p.Spec.Baseline != spec.BaselineZero:
-	case !Open(p).has(isCounter):
+	case !p.has(isCounter):
 		return spec.Errors{p.Spec.Errorf("baseline",
 			"applies only to %s, which this pipeline does not use. Remove this setting", counterFunctions)}
 	case kind != spec.KindClock:
@@ -83,13 +83,13 @@ func (p *Plan) checkBaseline() spec.Errors {
 
 // CountsFirstSamples reports whether the first sample of a counter can count. Results then depend on the pipeline's
 // first window.
-func (p Opened) CountsFirstSamples() bool {
+func (p *Plan) CountsFirstSamples() bool {
 	return p.Starts != Absent || p.Spec.Baseline == spec.BaselineZero
 }
 
 // Since says which counters are new, if the pipeline's first sample has this time. All sizes take the first
 // window of the shortest, so that they add up.
-func (p Opened) Since(first int64) functions.Since {
+func (p *Plan) Since(first int64) functions.Since {
 	since := functions.Since{Starts: p.shortest.Pane(first), Zero: math.MaxInt64}
 	if p.Spec.Baseline == spec.BaselineZero {
 		since.Zero = p.shortest.FirstEnd(since.Starts)
@@ -98,7 +98,7 @@ func (p Opened) Since(first int64) functions.Since {
 }
 
 // MaxRate returns the max_rate of an input's counter, or 0.
-func (p Opened) MaxRate(input int) float64 {
+func (p *Plan) MaxRate(input int) float64 {
 	if input >= len(p.Inputs) {
 		return 0
 	}
@@ -106,7 +106,7 @@ func (p Opened) MaxRate(input int) float64 {
 }
 
 // Modulus returns the value at which an input's counter wraps around, or 0.
-func (p Opened) Modulus(input int) float64 {
+func (p *Plan) Modulus(input int) float64 {
 	if input >= len(p.Inputs) {
 		return 0
 	}
@@ -114,7 +114,7 @@ func (p Opened) Modulus(input int) float64 {
 }
 
 // Marks returns the inputs that have the condition and the start times of an accumulator, or Absent.
-func (p Opened) Marks(input, slot int) (condition, starts int) {
+func (p *Plan) Marks(input, slot int) (condition, starts int) {
 	switch {
 	case !isCounter(p.KindsOf(input)[slot]):
 		return Absent, Absent
@@ -125,10 +125,10 @@ func (p Opened) Marks(input, slot int) (condition, starts int) {
 }
 
 // TakesDifferences reports whether results can depend on samples from long before their windows.
-func (p Opened) TakesDifferences() bool { return p.Carries && p.has(stream.IsDifference) }
+func (p *Plan) TakesDifferences() bool { return p.Carries && p.has(stream.IsDifference) }
 
 // DifferencesOf reports whether the differences of an input's samples count, and whether it is a counter.
-func (p Opened) DifferencesOf(input int) (count, counter bool) {
+func (p *Plan) DifferencesOf(input int) (count, counter bool) {
 	kinds := p.KindsOf(input)
 	presence := slices.ContainsFunc(p.Calls, func(c call) bool { return c.presence && c.Input == input })
 	return !presence && slices.ContainsFunc(kinds, stream.IsDifference), slices.ContainsFunc(kinds, isCounter)

@@ -57,10 +57,10 @@ const (
 )
 
 // NewCoverage makes the coverage of a source of which nothing is known yet.
-func (p Opened) NewCoverage(source int) *Coverage {
+func (p *Plan) NewCoverage(source int) *Coverage {
 	s := p.Sources[source]
 	c := &Coverage{
-		plan: p.Plan, index: source, source: s, byName: map[string]*place{},
+		plan: p, index: source, source: s, byName: map[string]*place{},
 		listed: map[string]bool{}, uses: map[string]bool{}, nests: map[string]bool{}, names: map[string]bool{},
 	}
 	for _, path := range p.Listed(source) {
@@ -71,7 +71,7 @@ func (p Opened) NewCoverage(source int) *Coverage {
 			}
 		}
 	}
-	for _, f := range ListedArrays(p.Plan, source) {
+	for _, f := range ListedArrays(p, source) {
 		c.listed[s.leafName(stream.ColumnPath(f))] = true
 		c.names[s.result(stream.ArrayOf(f)+"[0]")] = true // as add notes an array
 	}

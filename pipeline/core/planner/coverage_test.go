@@ -4,7 +4,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 )
@@ -23,7 +22,7 @@ func (a *asked) Fields() []stream.Field {
 func TestCoverageFollowsTheSchema(t *testing.T) {
 	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: [in]}, window: 1s, operations: [sum]}}")
 	first, second := &asked{known: schemaOf(t, "a:double")}, &asked{known: schemaOf(t, "b:double", "c:"+floats)}
-	c := planner.Open(plan).NewCoverage(0)
+	c := plan.NewCoverage(0)
 	for _, schema := range []*asked{first, first, first, second, second} {
 		c.Add(schema.Leaves(nil), schema)
 	}

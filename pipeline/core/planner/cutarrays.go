@@ -21,12 +21,12 @@ type CutArray struct {
 }
 
 // HasElementGlobs reports whether a glob in the fields of a source selects elements of arrays.
-func HasElementGlobs(p Opened, source int) bool {
+func HasElementGlobs(p *Plan, source int) bool {
 	return slices.ContainsFunc(p.Sources[source].take, func(sel selector) bool { return sel.glob && element.MatchString(sel.text) })
 }
 
 // HasRanges reports whether the operations of a source apply to a range of elements, or to a glob with an index.
-func HasRanges(p Opened, source int) bool {
+func HasRanges(p *Plan, source int) bool {
 	s := p.Sources[source]
 	return len(p.Operations) > 0 && slices.ContainsFunc(s.take, s.isRange)
 }
@@ -38,7 +38,7 @@ func (s *Source) isRange(sel selector) bool {
 
 // CutArrays returns the arrays among the leaves of some records of which ranges take only some elements, the longest
 // first. An excluded element does not count as left out. schema is nil for plain JSON.
-func CutArrays(p Opened, source int, topic string, schema Numbers, leaves []stream.Leaf) (cuts []CutArray) {
+func CutArrays(p *Plan, source int, topic string, schema Numbers, leaves []stream.Leaf) (cuts []CutArray) {
 	s := p.Sources[source]
 	all := p.Listed(source)
 	if schema != nil {
@@ -76,7 +76,7 @@ func CutArrays(p Opened, source int, topic string, schema Numbers, leaves []stre
 
 // CutNote returns the note about some arrays of a source. The advice keeps the ranges, since having, a later stage or a
 // consumer may read their results.
-func CutNote(p Opened, source int, cuts []CutArray) finding.Finding {
+func CutNote(p *Plan, source int, cuts []CutArray) finding.Finding {
 	const mostNamed = 5
 	var texts, wholes []string
 	for _, cut := range cuts {
@@ -97,7 +97,7 @@ func CutNote(p Opened, source int, cuts []CutArray) finding.Finding {
 }
 
 // takesWhole reports whether [:] or [*] selects the array of a leaf.
-func (p Opened) takesWhole(s *Source, l stream.Leaf) bool {
+func (p *Plan) takesWhole(s *Source, l stream.Leaf) bool {
 	array, isFlat := FlatArray(l)
 	return isFlat && slices.ContainsFunc(stream.Elementwises, func(e stream.Elementwise) bool {
 		return s.listsArray(array.Name(), e) || p.globsTakeArray(s, array.Name(), len(array.Steps) > 1, e)

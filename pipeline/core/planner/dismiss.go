@@ -19,7 +19,7 @@ import (
 // The list does not apply to a record that can be read. That includes one which max_future or max_groups refuses, because
 // another reading may accept it, and because a repair cannot tell which record has caused a stored future-records.
 
-// compileDismiss fills in p.parts.dismissed. It needs all sources.
+// compileDismiss fills in p.dismissed. It needs all sources.
 func (p *Plan) compileDismiss() (errs spec.Errors) {
 	dismissed := map[stream.Partition][]int64{}
 	for index, source := range p.Spec.Sources {
@@ -35,25 +35,25 @@ func (p *Plan) compileDismiss() (errs spec.Errors) {
 	for _, offsets := range dismissed {
 		slices.Sort(offsets)
 	}
-	p.parts.dismissed = dismissed
+	p.dismissed = dismissed
 	return errs
 }
 
 // Dismisses reports whether the spec lists the record at an offset.
-func (p Opened) Dismisses(id stream.Partition, offset int64) bool {
+func (p *Plan) Dismisses(id stream.Partition, offset int64) bool {
 	_, isListed := slices.BinarySearch(p.dismissed[id], offset)
 	return isListed
 }
 
 // WarnsOf reports whether a record without rows gives its windows a warning. A dismissed Kafka batch still does, because
 // nobody could see what it held.
-func (p Opened) WarnsOf(id stream.Partition, bad *stream.BadRecord) bool {
+func (p *Plan) WarnsOf(id stream.Partition, bad *stream.BadRecord) bool {
 	return bad.Kind == stream.BadBatch || !bad.LeftOut && !p.Dismisses(id, bad.Offset)
 }
 
 // SeriesWarning returns the warning that a dismissed Kafka batch needs beside its own, or 0. Like a bad record, it may have
 // had the last sample of any counter or gauge, which also affects later windows (windows/outdated.go).
-func (p Opened) SeriesWarning() stream.Warnings {
+func (p *Plan) SeriesWarning() stream.Warnings {
 	if p.FollowsAcross {
 		return stream.BadRecords
 	}
@@ -61,14 +61,14 @@ func (p Opened) SeriesWarning() stream.Warnings {
 }
 
 // RejectionOf is warned.RejectionOf for a record of the source with some index.
-func (p Opened) RejectionOf(source int, bad *stream.BadRecord, timeLimit, now int64) warned.Rejection {
+func (p *Plan) RejectionOf(source int, bad *stream.BadRecord, timeLimit, now int64) warned.Rejection {
 	r := warned.RejectionOf(bad, p.Sources[source].Spec.Time != nil, timeLimit, now)
 	r.Warning |= p.SeriesWarning()
 	return r
 }
 
 // CheckReadable returns a Stop if b has a Kafka batch that cannot be read, and that the spec does not dismiss.
-func (p Opened) CheckReadable(b *stream.Batch) error {
+func (p *Plan) CheckReadable(b *stream.Batch) error {
 	for i := range b.Bad {
 		bad := &b.Bad[i]
 		if bad.EndUnknown {
@@ -84,7 +84,7 @@ func (p Opened) CheckReadable(b *stream.Batch) error {
 }
 
 // DismissedRows returns the first row of each record in a batch that the spec lists.
-func DismissedRows(p Opened, b *stream.Batch) (rows []int) {
+func DismissedRows(p *Plan, b *stream.Batch) (rows []int) {
 	listed := p.dismissed[b.Partition]
 	if len(listed) == 0 || len(b.Offsets) == 0 {
 		return nil
@@ -100,7 +100,7 @@ func DismissedRows(p Opened, b *stream.Batch) (rows []int) {
 }
 
 // CheckDismissed returns a warning if a batch has rows of records that the spec lists.
-func (p Opened) CheckDismissed(b *stream.Batch) []finding.Finding {
+func (p *Plan) CheckDismissed(b *stream.Batch) []finding.Finding {
 	var readable []string
 	for _, row := range DismissedRows(p, b) {
 		readable = append(readable, PositionOf(b.Partition, b.Offsets[row]))

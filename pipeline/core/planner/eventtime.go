@@ -114,7 +114,7 @@ func zoneOf(w spec.Window) string {
 }
 
 // DescribeShift words the warning of a source whose time field seems to be in another zone.
-func (p Opened) DescribeShift(s *Source, shift *stream.Shift) string {
+func (p *Plan) DescribeShift(s *Source, shift *stream.Shift) string {
 	example := p.Spec.Advise(advice.Set(s.Spec.Path+".time.timezone", "Europe/Berlin"))
 	return shift.Describe(s.Spec.Time.Field, zoneOf(spec.Window{Timezone: s.Spec.Time.Timezone}), example.String())
 }

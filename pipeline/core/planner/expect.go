@@ -75,16 +75,16 @@ func (p *Plan) addFailureCounts(compilers []*sourceCompiler) {
 		most = max(most, len(d.Expect))
 	}
 	for i := range most {
-		index := len(p.parts.Inputs)
-		p.parts.Failures = append(p.parts.Failures, index)
-		p.parts.Inputs = append(p.parts.Inputs, input{inputID: inputID{of: "expect"}, Kinds: []functions.Kind{failuresKind}})
+		index := len(p.Inputs)
+		p.Failures = append(p.Failures, index)
+		p.Inputs = append(p.Inputs, input{inputID: inputID{of: "expect"}, Kinds: []functions.Kind{failuresKind}})
 		for _, d := range compilers {
 			condition := uint64(0)
 			if i < len(d.Expect) {
 				d.Expect[i].Input = index
 				condition = d.Expect[i].parsed.tree.Digest(d.digestInside)
 			}
-			p.parts.Inputs[index].of += fmt.Sprint(" ", condition) // This goes into the label of snapshots.
+			p.Inputs[index].of += fmt.Sprint(" ", condition) // This goes into the label of snapshots.
 			d.args = append(d.args, nil)
 			d.Inputs = append(d.Inputs, Argument{meaning: meaningOfNumber(digest("expect", condition)), Slot: Absent})
 		}
@@ -102,7 +102,7 @@ func (d *sourceCompiler) finishExpect(slot func(expression.Read) int, o expressi
 
 // CheckExpected compares the fields that the conditions name with the known schemas of each source. A mismatch is no
 // reason to stop, because no number depends on it. The error is spec.Errors.
-func (p Opened) CheckExpected(schemas func(source int) []Schema) error {
+func (p *Plan) CheckExpected(schemas func(source int) []Schema) error {
 	var errs spec.Errors
 	for i, s := range p.Sources {
 		for _, n := range s.expected {

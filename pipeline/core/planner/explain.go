@@ -19,7 +19,7 @@ type PlannedExpression struct {
 // conditions of each source, then the aggregates, having and top.by. Of an aggregate it gives the expression over
 // the results of calls. Accumulated gives the arguments of the calls.
 func (p *Plan) Expressions() (all []PlannedExpression) {
-	for _, s := range p.parts.Sources {
+	for _, s := range p.Sources {
 		for _, n := range s.Spec.Derive {
 			i := slices.IndexFunc(s.instances, func(in instance) bool { return in.name == n.Name })
 			all = append(all, PlannedExpression{s.Spec.Path + ".derive." + n.Name, n.Text, s.instances[i].expr.Backend()})
@@ -32,9 +32,9 @@ func (p *Plan) Expressions() (all []PlannedExpression) {
 		}
 	}
 	for i, a := range p.Spec.Aggregates {
-		all = append(all, PlannedExpression{"aggregates." + a.Name, a.Text, p.parts.Aggregates[i].Backend()})
+		all = append(all, PlannedExpression{"aggregates." + a.Name, a.Text, p.Aggregates[i].Backend()})
 	}
-	for _, e := range Open(p).ResultExpressions() {
+	for _, e := range p.ResultExpressions() {
 		all = append(all, PlannedExpression{e.Path, e.Text, e.Backend()})
 	}
 	return all
@@ -52,25 +52,25 @@ type Accumulated struct {
 // that operations are computed of has the accumulators that the operations need.
 func (p *Plan) Accumulated() []Accumulated {
 	var all []Accumulated
-	for i, in := range p.parts.Inputs {
-		if len(in.Kinds) == 0 || slices.Contains(p.parts.Failures, i) { // rests, the y of a pair, or a condition of expect
+	for i, in := range p.Inputs {
+		if len(in.Kinds) == 0 || slices.Contains(p.Failures, i) { // rests, the y of a pair, or a condition of expect
 			continue
 		}
 		a := Accumulated{Of: in.of, Readers: make([][]string, len(in.Kinds))}
 		for j, f := range p.Operations {
 			if in.operated {
-				a.read(p.parts.Slots[j], f.Name)
+				a.read(p.Slots[j], f.Name)
 			}
 		}
-		for _, c := range p.parts.Calls {
+		for _, c := range p.Calls {
 			if c.Input == i && !c.presence {
 				a.read(c.Slot, c.name)
 			}
 		}
-		if len(a.Readers) == 1 && a.Readers[0] == nil && slices.ContainsFunc(p.parts.Calls, func(c call) bool { return c.presence && c.Input == i }) { // only window.empty reads it
+		if len(a.Readers) == 1 && a.Readers[0] == nil && slices.ContainsFunc(p.Calls, func(c call) bool { return c.presence && c.Input == i }) { // only window.empty reads it
 			continue
 		}
-		for _, s := range p.parts.Sources {
+		for _, s := range p.Sources {
 			if e := s.Inputs[i].Expr; e != nil && !slices.Contains(a.Backends, e.Backend()) {
 				a.Backends = append(a.Backends, e.Backend())
 			}
@@ -100,7 +100,7 @@ type NamedField struct {
 // Named lists the fields that the spec names of a source, some of them several times. It leaves
 // out the fields of its patterns, and those of operations.
 func (p *Plan) Named(source int) (fields []NamedField) {
-	s := p.parts.Sources[source]
+	s := p.Sources[source]
 	for _, n := range s.needs {
 		anyType := false
 		if (n.form == stream.Key || n.form == stream.Presence) && s.feedsLookupKey(n.path) {
@@ -113,7 +113,7 @@ func (p *Plan) Named(source int) (fields []NamedField) {
 			n.form = stream.Time // event time is computed of it
 		}
 		if n.path != "" && !stream.IsHeader(n.path) {
-			fields = append(fields, NamedField{n.path, n.form, n.shared && len(p.parts.Sources) > 1, anyType})
+			fields = append(fields, NamedField{n.path, n.form, n.shared && len(p.Sources) > 1, anyType})
 		}
 	}
 	return fields

@@ -37,7 +37,7 @@ func (p *Plan) checkExport() (errs spec.Errors) {
 	for _, g := range p.kept() {
 		check(g.Name, "window.keep", "Rename the field with map")
 	}
-	for _, g := range p.parts.Groups {
+	for _, g := range p.Groups {
 		check(g.Name, "group_by", "Rename the field with map")
 	}
 	for i, a := range p.Spec.Aggregates {
@@ -45,7 +45,7 @@ func (p *Plan) checkExport() (errs spec.Errors) {
 			check(a.Name, "aggregates."+a.Name, "Choose another name")
 		}
 	}
-	if rank := Open(p).RankField(); rank != "" {
+	if rank := p.RankField(); rank != "" {
 		check(rank, "top.rank", "Choose another name")
 	}
 	return errs
@@ -55,6 +55,6 @@ func (p *Plan) checkExport() (errs spec.Errors) {
 // that the table loses nothing by having only the column.
 func (p *Plan) isOwnBound(aggregate int) bool {
 	name := p.Spec.Aggregates[aggregate].Name
-	isBareCall := SoleFunction(p.parts.Aggregates[aggregate]) == name
+	isBareCall := SoleFunction(p.Aggregates[aggregate]) == name
 	return stream.IsBound(name) && (isBareCall || p.Spec.Window.Kind() == spec.KindSessions)
 }

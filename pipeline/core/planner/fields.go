@@ -78,7 +78,7 @@ func (t top) Offer(string) []string                   { return nil }
 // schema's order, then others that it lists or takes by a glob, in the spec's order, and then the arrays.
 // A glob does not take an array, or a field in a record, whose results would have the names of another field's.
 func (p *Plan) Take(source int, schema Numbers) (picked []stream.Field, err error) {
-	s := p.parts.Sources[source]
+	s := p.Sources[source]
 	if len(p.Operations) == 0 {
 		return nil, nil
 	}
@@ -210,7 +210,7 @@ func (s *Source) rename(f stream.Field) stream.Field {
 // Listed gives the fields that a source names without a pattern. Each must exist, and be a
 // number.
 func (p *Plan) Listed(source int) (paths []string) {
-	for _, sel := range p.parts.Sources[source].take {
+	for _, sel := range p.Sources[source].take {
 		if !sel.glob {
 			paths = append(paths, sel.text)
 		}

@@ -31,7 +31,7 @@ type Use struct {
 }
 
 // Followed lists the arguments of aggregates, each once.
-func (p Opened) Followed() (all []Followed) {
+func (p *Plan) Followed() (all []Followed) {
 	for _, a := range p.Aggregates {
 		for _, c := range a.written {
 			i := slices.IndexFunc(p.Calls, func(have call) bool { return have.key == c.Key })
@@ -52,7 +52,7 @@ func (p Opened) Followed() (all []Followed) {
 }
 
 // FollowedOf lists what the operations follow of a field.
-func (p Opened) FollowedOf(field stream.Field) (all []Followed) {
+func (p *Plan) FollowedOf(field stream.Field) (all []Followed) {
 	for _, fn := range p.Operations {
 		if fn.Kind.Carried() {
 			text := fn.Name + "(" + field.Name + ")"
@@ -76,18 +76,18 @@ func withUse(all []Followed, f Followed, u Use) []Followed {
 
 // KeyNames names the values that identify a series, in their order. The names that window.keep shares with group_by
 // are not among them, because their values belong to the span.
-func (p Opened) KeyNames() []string {
+func (p *Plan) KeyNames() []string {
 	groups := slices.DeleteFunc(slices.Clone(p.Spec.GroupBy), p.isMatched)
 	return slices.Concat(groups, p.Spec.Series, p.seriesWithout())[:p.Keys]
 }
 
 // HeldFunctions names the functions of the spec that keep every sample of an open window.
-func (p Opened) HeldFunctions() []string {
+func (p *Plan) HeldFunctions() []string {
 	return p.functionsOf(func(k functions.Kind) bool { return k == functions.Held })
 }
 
 // FewerHeldSamples says what to do if HeldFunctions keep too many samples in the plan's window.
-func (p Opened) FewerHeldSamples() string {
+func (p *Plan) FewerHeldSamples() string {
 	if p.MaxSpan() <= 3600e9 {
 		return "raise max_samples, or make the window shorter"
 	}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 )
 
@@ -14,7 +13,7 @@ import (
 func TestACounterWithATariffInLocalTimeIsFollowed(t *testing.T) {
 	plan := testkit.Parsed(t, `pipelines: {p: {source: meters, window: {size: 1d, timezone: Europe/Berlin},
 		aggregates: {peak: "increase_if(kwh, hour($time) >= 15)"}}}`)
-	if all := planner.Open(plan).Followed(); len(all) != 1 || all[0].Text != "kwh" {
+	if all := plan.Followed(); len(all) != 1 || all[0].Text != "kwh" {
 		t.Errorf("followed: %+v, want kwh", all)
 	}
 }
@@ -24,7 +23,7 @@ func TestEachModulusOfACounterIsFollowed(t *testing.T) {
 	plan := testkit.Parsed(t, `pipelines: {p: {source: meters, window: 1h, aggregates: {
 		a: "increase(wrapping(x, 2^32)) * 8", b: "rate(wrapping(x, 4294967296))", c: "increase(x)", d: "increase_if(wrapping(x, 1e6), on, 5)"}}}`)
 	var got []string
-	for _, f := range planner.Open(plan).Followed() {
+	for _, f := range plan.Followed() {
 		for _, u := range f.Uses {
 			got = append(got, fmt.Sprintf("%s %.0f %v %d: %s in %s", f.Text, f.Modulus, f.MaxRate, len(f.Uses), u.Call, u.Aggregate))
 		}

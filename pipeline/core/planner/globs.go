@@ -21,7 +21,7 @@ const unnamed = "\ue000"
 // Mentioned returns the paths and globs by which either of two versions of a source selects or renames fields. The
 // globs are only those whose fields have operations in p. Unless e is NoElements, both stand for arrays that are
 // aggregated in the way e, and lack the [:] or [*].
-func Mentioned(p Opened, source int, other Opened, otherSource int, e stream.Elementwise) (paths, globs []string) {
+func Mentioned(p *Plan, source int, other *Plan, otherSource int, e stream.Elementwise) (paths, globs []string) {
 	own := p.Sources[source]
 	items := func(s *Source) []selector {
 		if e == stream.NoElements {
@@ -65,10 +65,10 @@ func Mentioned(p Opened, source int, other Opened, otherSource int, e stream.Ele
 
 // TakesUnlisted reports whether a number at a path has operations although the source does not list it. Unless e is
 // NoElements, it asks about an array there.
-func TakesUnlisted(p Opened, source int, path string, e stream.Elementwise) bool {
+func TakesUnlisted(p *Plan, source int, path string, e stream.Elementwise) bool {
 	isInner := strings.Contains(path, ".")
 	if e != stream.NoElements {
-		return OpensArray(p.Plan, source, path, isInner, e)
+		return OpensArray(p, source, path, isInner, e)
 	}
 	takes, _ := p.Opens(source, path, isInner)
 	return takes
@@ -112,7 +112,7 @@ func choicesFor(w string) (texts []string) {
 }
 
 // ResultGlob returns the glob for the names that an operation has for the fields of a glob, such as max_cpu_* for cpu-*.
-func ResultGlob(p Opened, op, glob string) string {
+func ResultGlob(p *Plan, op, glob string) string {
 	// The naming is applied to a field with this word in place of each wildcard, because it would replace a star.
 	const placeholder = "AggrunWildcard"
 	var wildcards []string

@@ -28,7 +28,7 @@ func (p *Plan) compileGroups(compilers []*sourceCompiler) (errs spec.Errors) {
 				other, p.Spec.GroupBy[i], out))
 		}
 		by[out] = p.Spec.GroupBy[i]
-		p.parts.Groups = append(p.parts.Groups, stream.GroupField{Name: out, Types: p.metaTypes(name), Entries: entries})
+		p.Groups = append(p.Groups, stream.GroupField{Name: out, Types: p.metaTypes(name), Entries: entries})
 		for _, d := range compilers {
 			if wrong := d.addGroup(at, name, entries); wrong != "" {
 				errs = append(errs, p.Spec.Errorf(at, "%s", wrong))
@@ -147,7 +147,7 @@ func (p *Plan) checkShard() (errs spec.Errors) {
 		errs = append(errs, p.Spec.Errorf("shard", "with `shard: partition`, all records of a group must be in one "+
 			"partition. Add %s to group_by, or group by %s and set partitioner to murmur2 or crc32",
 			metaPartition, metaKey))
-	case len(p.Spec.Sources) > 1 || Open(p).OneSink() && !has(metaTopic) && !p.parts.Sources[0].oneTopic():
+	case len(p.Spec.Sources) > 1 || p.OneSink() && !has(metaTopic) && !p.Sources[0].oneTopic():
 		errs = append(errs, p.Spec.Errorf("shard", "with `shard: partition`, all records of a group must be in one "+
 			"topic. Use a single source, and put %s in sink.topic or %s in group_by", stream.Placeholder, metaTopic))
 	case p.Spec.Window.Spans != nil && p.Spec.Window.Empty:
@@ -159,10 +159,10 @@ func (p *Plan) checkShard() (errs spec.Errors) {
 }
 
 // ByPartition reports whether each partition is a shard.
-func (p Opened) ByPartition() bool { return p.Spec.Shard == spec.ShardPartition }
+func (p *Plan) ByPartition() bool { return p.Spec.Shard == spec.ShardPartition }
 
 // MayShardByPartition reports whether a pipeline with the same groups could have shard: partition.
-func (p Opened) MayShardByPartition() bool {
+func (p *Plan) MayShardByPartition() bool {
 	return slices.Contains(p.Spec.GroupBy, metaPartition) || slices.Contains(p.Spec.GroupBy, metaKey)
 }
 
@@ -170,4 +170,4 @@ func (p Opened) MayShardByPartition() bool {
 func (s *Source) oneTopic() bool { return len(s.Spec.Topics) == 1 && !stream.IsGlob(s.Spec.Topics[0]) }
 
 // OneSink reports whether several topics may lead to one sink.
-func (p Opened) OneSink() bool { return !strings.Contains(p.Spec.Sink.Topic, stream.Placeholder) }
+func (p *Plan) OneSink() bool { return !strings.Contains(p.Spec.Sink.Topic, stream.Placeholder) }

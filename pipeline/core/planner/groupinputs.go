@@ -6,7 +6,7 @@ import (
 )
 
 // GroupInputs returns all that decides the group of a source's rows. Rows that agree in these fields are in one group.
-func (p Opened) GroupInputs(source int) (fields []stream.GroupInput) {
+func (p *Plan) GroupInputs(source int) (fields []stream.GroupInput) {
 	s := p.Sources[source]
 	for _, g := range p.GroupByColumns(s) {
 		switch derived := s.instance(g.derived); {

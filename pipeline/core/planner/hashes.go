@@ -21,7 +21,7 @@ import (
 // identify gives a compiled source its identity. Windows with state need one. So does a source among several,
 // because the fingerprint does not say which of them has changed.
 func (p *Plan) identify(index int, d *sourceCompiler) {
-	if !p.parts.Snapshots.Enabled && !p.parts.Carries && len(p.Spec.Sources) == 1 {
+	if !p.Snapshots.Enabled && !p.Carries && len(p.Spec.Sources) == 1 {
 		return
 	}
 	hash := func(parts ...any) uint32 { return max(uint32(digest(parts...)), 1) }
@@ -29,12 +29,12 @@ func (p *Plan) identify(index int, d *sourceCompiler) {
 	if d.where != nil {
 		where = d.where.tree.Digest(d.digestInside)
 	}
-	if p.parts.Keys > 0 {
+	if p.Keys > 0 {
 		groups = p.Spec.MaxGroups
 	}
 	frame := []any{d.Spec.Within, d.timeText(), d.groupDigests(p.Spec.GroupBy), d.groupDigests(p.Spec.Series), windowText(p.Spec.Window)}
 	if len(p.Spec.Without) > 0 {
-		frame = append(frame, d.groupDigests(p.Spec.Without), p.parts.Keys) // whether it adds series depends on the functions
+		frame = append(frame, d.groupDigests(p.Spec.Without), p.Keys) // whether it adds series depends on the functions
 	}
 	var text strings.Builder
 	writeParts(&text, frame...)
@@ -44,7 +44,7 @@ func (p *Plan) identify(index int, d *sourceCompiler) {
 		Rows:  hash(where, d.formatText()),
 		Fields: hash(sortedSet(d.Spec.Fields), sortedSet(d.Spec.ExcludeFields), d.usedFields(len(p.Operations) > 0),
 			p.namesOfResults(d.Source), schemaText(d.Spec.Schema)),
-		Limits: hash(groups, p.parts.MaxFuture, int64(p.Spec.MaxGap), p.Spec.StoredMinSample()),
+		Limits: hash(groups, p.MaxFuture, int64(p.Spec.MaxGap), p.Spec.StoredMinSample()),
 	}
 	if d.Spec.Booleans {
 		d.identity.Fields = hash(d.identity.Fields, "booleans")
@@ -98,7 +98,7 @@ func (s *Source) frameAt(position int) uint32 {
 const mostRemoved = 64
 
 // positionOf returns the position at which the source of a topic has a frame, and false if it has it nowhere.
-func (p Opened) positionOf(topic string, frame uint32) (int, bool) {
+func (p *Plan) positionOf(topic string, frame uint32) (int, bool) {
 	source, ok := p.SourceOf(topic)
 	if !ok || p.Sources[source].frame == "" {
 		return 0, false
@@ -185,7 +185,7 @@ func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(sl
 
 // Identity returns the identity of the state of a topic's partitions. It is zero if the plan has neither state
 // nor several sources.
-func (p Opened) Identity(topic string) checkpoint.Identity {
+func (p *Plan) Identity(topic string) checkpoint.Identity {
 	if source, ok := p.SourceOf(topic); ok {
 		return p.Sources[source].identity
 	}
@@ -193,7 +193,7 @@ func (p Opened) Identity(topic string) checkpoint.Identity {
 }
 
 // basisOf returns the hash of the basis of a topic's results.
-func (p Opened) basisOf(topic string) uint32 {
+func (p *Plan) basisOf(topic string) uint32 {
 	if source, ok := p.SourceOf(topic); ok {
 		return p.Sources[source].Basis
 	}

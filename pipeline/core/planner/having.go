@@ -48,7 +48,7 @@ type ResultExpression struct {
 }
 
 // ResultExpressions returns those of having and top.by that the plan has, in this order.
-func (p Opened) ResultExpressions() (all []*ResultExpression) {
+func (p *Plan) ResultExpressions() (all []*ResultExpression) {
 	for _, e := range []*ResultExpression{p.Having, p.TopBy} {
 		if e != nil {
 			all = append(all, e)
@@ -58,17 +58,17 @@ func (p Opened) ResultExpressions() (all []*ResultExpression) {
 }
 
 // LeavesOutResults reports whether the plan has having or top. A window with records may then have no result.
-func (p Opened) LeavesOutResults() bool { return p.Having != nil || p.TopBy != nil }
+func (p *Plan) LeavesOutResults() bool { return p.Having != nil || p.TopBy != nil }
 
 // compileHaving compiles having and top for a plan that has no other errors.
 func (p *Plan) compileHaving(o expression.Options) spec.Errors {
 	var havingErrs, topErrs spec.Errors
 	if p.Spec.Having != "" {
-		p.parts.Having, havingErrs = p.compileOverResults("having", p.Spec.Having, expression.Boolean, o)
+		p.Having, havingErrs = p.compileOverResults("having", p.Spec.Having, expression.Boolean, o)
 	}
 	if p.Spec.Top != nil {
-		p.parts.TopBy, topErrs = p.compileOverResults("top.by", p.Spec.Top.By, expression.Number, o)
-		if len(p.parts.Groups) == 0 {
+		p.TopBy, topErrs = p.compileOverResults("top.by", p.Spec.Top.By, expression.Number, o)
+		if len(p.Groups) == 0 {
 			topErrs = append(topErrs, p.Spec.Errorf("top", "there is nothing to rank, because each "+
 				"window has only one result. Add group_by with the field whose values you want to rank. To pick "+
 				"the largest record of a window instead, use an aggregate such as `max_by(bidder, price)`"))
@@ -103,7 +103,7 @@ func (p *Plan) compileOverResults(
 	for _, name := range tree.Names() {
 		read, found := p.findInResult(name.Name)
 		switch {
-		case (!found || read.Part == PartOperation) && Open(p).isArrayResult(name.Name):
+		case (!found || read.Part == PartOperation) && p.isArrayResult(name.Name):
 			errs = append(errs, p.Spec.ErrorAt(at, name.Offset, "%s belongs to a result of [:], which is an array and cannot "+
 				"be used in %s. Add an aggregate that is a number, such as `max(wave[*])` or `mean(wave[3])`, and use that instead",
 				name.Name, at))
@@ -137,7 +137,7 @@ func (p *Plan) typeInResult(read ResultRead) (expression.Type, bool) {
 	case PartGroup:
 		return expression.Any, false
 	case PartAggregate:
-		typ := p.parts.Aggregates[read.Index].Type()
+		typ := p.Aggregates[read.Index].Type()
 		return typ, typ != expression.Value
 	}
 	return expression.Number, true
@@ -158,7 +158,7 @@ func (p *Plan) findInResult(name string) (ResultRead, bool) {
 			return ResultRead{Part: PartAggregate, Index: i}, true
 		}
 	}
-	groups := Open(p).ResultGroups()
+	groups := p.ResultGroups()
 	written := p.Spec.Keys()
 	for i, g := range groups {
 		if !g.Entries && (name == g.Name || name == written[i]) {
@@ -174,20 +174,20 @@ func (p *Plan) findInResult(name string) (ResultRead, bool) {
 		}
 	}
 	op, found := p.operationOf(name)
-	return ResultRead{Part: PartOperation, Index: op}, found && name != Open(p).RankField()
+	return ResultRead{Part: PartOperation, Index: op}, found && name != p.RankField()
 }
 
 // operationOf returns the operation whose results can have a name.
 func (p *Plan) operationOf(name string) (op int, found bool) {
 	fields, complete := p.fieldsInSpec()
-	place, found := Open(p).FindOperation(name, fields)
+	place, found := p.FindOperation(name, fields)
 	if found || complete {
 		return place.Operation, found
 	}
 	// A result has its default name if the one that sink.fields would give it is taken.
-	for _, naming := range []stream.Naming{p.parts.Naming, {}} {
+	for _, naming := range []stream.Naming{p.Naming, {}} {
 		operation, field := naming.Split(name, p.operationNames())
-		if operation != "" && field != "" && p.parts.Naming.Of(operation, field) == name {
+		if operation != "" && field != "" && p.Naming.Of(operation, field) == name {
 			return slices.Index(p.operationNames(), operation), true
 		}
 	}
@@ -205,7 +205,7 @@ func (p *Plan) operationNames() (names []string) {
 // records can bring further ones.
 func (p *Plan) fieldsInSpec() (bySource [][]stream.Field, complete bool) {
 	complete = true
-	for i, s := range p.parts.Sources {
+	for i, s := range p.Sources {
 		fields := slices.Clone(s.fields)
 		for _, path := range p.Listed(i) {
 			fields = append(fields, s.rename(stream.Field{Path: path}))
@@ -220,7 +220,7 @@ func (p *Plan) fieldsInSpec() (bySource [][]stream.Field, complete bool) {
 type OperationPlace struct{ Source, Field, Operation int }
 
 // FindOperation returns the operation that has a name in the results of a shard with these fields, by source.
-func (p Opened) FindOperation(name string, bySource [][]stream.Field) (OperationPlace, bool) {
+func (p *Plan) FindOperation(name string, bySource [][]stream.Field) (OperationPlace, bool) {
 	var named [][]stream.Field
 	for _, fields := range bySource {
 		named = append(named, slices.Clone(fields))
@@ -249,7 +249,7 @@ func (p *Plan) notInResult(name string) string {
 		return "the time of a result cannot be used here. Add an aggregate such as " +
 			"`aggregates: {start: window_start()}`, and use its name"
 	}
-	if name == Open(p).RankField() {
+	if name == p.RankField() {
 		return name + " is the rank, which a result gets only after having and top.by have been applied. Limit the " +
 			"rank with top.n, or filter by it in a second pipeline that reads this one's sink"
 	}
@@ -261,10 +261,10 @@ func (p *Plan) notInResult(name string) string {
 	fields, complete := p.fieldsInSpec()
 	for _, op := range p.operationNames() {
 		for _, f := range slices.Concat(fields...) {
-			known = appendNew(known, p.parts.Naming.Of(op, f.Name))
+			known = appendNew(known, p.Naming.Of(op, f.Name))
 		}
 		if !complete {
-			known = append(known, p.parts.Naming.Fill(op, "*"))
+			known = append(known, p.Naming.Fill(op, "*"))
 		}
 	}
 	return fmt.Sprintf("the results have no value named %s%s; they have %s", name, DidYouMean(name, known),
@@ -273,7 +273,7 @@ func (p *Plan) notInResult(name string) string {
 
 // SuspendedBy takes the names of results that have no value in open windows, as in checkpoint.Lacks. If having or top
 // needs one of them, it returns a sentence that says so, with a full stop before it instead of after it.
-func (p Opened) SuspendedBy(lacking []string) string {
+func (p *Plan) SuspendedBy(lacking []string) string {
 	isLacking := func(r ResultRead) bool {
 		ofAllFields := r.Part == PartOperation && slices.Contains(lacking, p.Naming.Fill(p.Operations[r.Index].Name, "*"))
 		return ofAllFields || slices.Contains(lacking, r.Name)

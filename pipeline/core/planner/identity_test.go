@@ -10,7 +10,7 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-func opened(t *testing.T, pipeline string) Opened {
+func planOf(t *testing.T, pipeline string) *Plan {
 	t.Helper()
 	s, err := spec.LoadYAML("p.yaml", []byte("pipelines: {p: {"+pipeline+"}}"))
 	if err != nil {
@@ -20,13 +20,13 @@ func opened(t *testing.T, pipeline string) Opened {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Open(plan)
+	return plan
 }
 
 // Checkpoints, snapshots and carries hold these hashes. If they changed, an upgrade would look like a changed spec.
 // The spec sets the former default of max_groups, because checkpoint/maxgroups.go handles the rise of that default.
 func TestStoredIdentities(t *testing.T) {
-	p := opened(t, `source: {topics: t, format: json, time: {field: at, unit: ms}, within: after, where: 'kw > 0', derive: {kw: w / 1000}, map: {w: watts}, fields: ['a.*', w]},
+	p := planOf(t, `source: {topics: t, format: json, time: {field: at, unit: ms}, within: after, where: 'kw > 0', derive: {kw: w / 1000}, map: {w: watts}, fields: ['a.*', w]},
 		window: {size: 1d, timezone: Europe/Berlin}, group_by: [$key, tags.*], series: meter, max_gap: 2h, max_groups: 10000, operations: [mean], sink: {format: json},
 		aggregates: {e: integral(kw), n: count_if(watts > 1), l: last(s), c: 'corr(watts, kw)', d: count_distinct(s), mean_x: 'max(wave[*])'}`)
 	got := fmt.Sprintf("%x %x", p.Identity("t"), p.Sources[0].meaningOfField("a.b"))
@@ -40,7 +40,7 @@ func TestStoredIdentities(t *testing.T) {
 
 // Two sources may derive a field in the same way. The samples of one are none of the other.
 func TestAColumnOfTheCarryStaysWithItsSource(t *testing.T) {
-	p := opened(t, `sources: [{topics: a, derive: {x: w * 2}}, {topics: b, derive: {y: w * 2}}], window: 1h, operations: [integral],
+	p := planOf(t, `sources: [{topics: a, derive: {x: w * 2}}, {topics: b, derive: {y: w * 2}}], window: 1h, operations: [integral],
 		aggregates: {both: integral(w * 2)}, sink: {topic: all}`)
 	stored := p.ColumnOfField(0, p.Sources[0].fields[0])
 	if own := p.continuations(stored, false, checkpoint.Moves{{From: 0, To: 0}, {From: 1, To: 1}}); len(own) != 1 || own[0].Name != stored.Name {
@@ -52,13 +52,13 @@ func TestAColumnOfTheCarryStaysWithItsSource(t *testing.T) {
 // formula, the step from the old samples to the new ones must not count as growth.
 func TestAColumnRemembersRemovedSources(t *testing.T) {
 	const a, rest = "{topics: a}", "], window: 1h, aggregates: {used: increase(n)}, sink: {topic: all}"
-	both := opened(t, "sources: [{topics: b, derive: {n: k}}, "+a+rest).ColumnOf(0)
-	alone := opened(t, "sources: ["+a+rest).continuations(both, false, checkpoint.Moves{{From: 1, To: 0}})
+	both := planOf(t, "sources: [{topics: b, derive: {n: k}}, "+a+rest).ColumnOf(0)
+	alone := planOf(t, "sources: ["+a+rest).continuations(both, false, checkpoint.Moves{{From: 1, To: 0}})
 	if len(alone) != 1 || alone[0].OtherRule {
 		t.Fatalf("without b, the column is continued by %v", alone)
 	}
 	for formula, want := range map[string]int{"k": 1, "k * 1000": 0} {
-		next := opened(t, "sources: ["+a+", {topics: b, derive: {n: "+formula+"}}"+rest)
+		next := planOf(t, "sources: ["+a+", {topics: b, derive: {n: "+formula+"}}"+rest)
 		if own := next.continuations(alone[0].Column, false, checkpoint.Moves{{From: 0, To: 0}}); len(own) != want {
 			t.Errorf("b is back with %s, and the column is continued by %v", formula, own)
 		}
@@ -71,10 +71,10 @@ func TestAColumnRemembersRemovedSources(t *testing.T) {
 // Both versions have the same two meanings, but each topic has the one that the other had.
 func TestAColumnDoesNotContinueIfSourcesExchangeTheirFormulas(t *testing.T) {
 	const rest = ", window: 1h, aggregates: {used: increase(n)}, sink: {topic: all}"
-	stored := opened(t, "sources: [{topics: a, derive: {n: j}}, {topics: b, derive: {n: k}}]"+rest).ColumnOf(0)
+	stored := planOf(t, "sources: [{topics: a, derive: {n: j}}, {topics: b, derive: {n: k}}]"+rest).ColumnOf(0)
 	released := stored
 	released.MeaningBySource = nil
-	next := opened(t, "sources: [{topics: b, derive: {n: j}}, {topics: a, derive: {n: k}}]"+rest)
+	next := planOf(t, "sources: [{topics: b, derive: {n: j}}, {topics: a, derive: {n: k}}]"+rest)
 	for _, c := range []carry.Column{stored, released} {
 		if own := next.continuations(c, false, checkpoint.Moves{{From: 0, To: 1}, {From: 1, To: 0}}); own != nil {
 			t.Errorf("%v is continued by %v", c, own)
@@ -85,15 +85,15 @@ func TestAColumnDoesNotContinueIfSourcesExchangeTheirFormulas(t *testing.T) {
 // A zone is part of what an expression means, wherever it is written, and of what the event time is.
 func TestZonesInIdentities(t *testing.T) {
 	meaning := func(window, argument string) any {
-		p := opened(t, "source: {topics: t, derive: {h: hour($time)}}, window: {size: 1d"+window+"}, aggregates: {a: 'sum("+argument+")'}")
+		p := planOf(t, "source: {topics: t, derive: {h: hour($time)}}, window: {size: 1d"+window+"}, aggregates: {a: 'sum("+argument+")'}")
 		return p.Shape(0).Inputs[0].Meaning
 	}
 	berlin := meaning(", timezone: Europe/Berlin", "h")
 	if berlin == meaning("", "h") || berlin == meaning(", timezone: Asia/Tokyo", "h") || berlin != meaning("", `hour($time, "Europe/Berlin")`) {
 		t.Error("the meaning of hour does not follow its zone")
 	}
-	timed := func(zone string) Opened {
-		return opened(t, "source: {topics: t, time: {field: at"+zone+"}}, window: 1d, operations: sum")
+	timed := func(zone string) *Plan {
+		return planOf(t, "source: {topics: t, time: {field: at"+zone+"}}, window: 1d, operations: sum")
 	}
 	none, utc, tokyo := timed(""), timed(", timezone: UTC"), timed(", timezone: Asia/Tokyo")
 	if none.Fingerprint != utc.Fingerprint || none.Identity("t") != utc.Identity("t") {

@@ -31,7 +31,7 @@ func InvisibleNotes(p *Plan) (found []finding.Finding) {
 			found = append(found, f)
 		}
 	}
-	if spans := Open(p).Spans; spans != nil {
+	if spans := p.Spans; spans != nil {
 		found = append(found, InvisibleNotes(spans.End)...)
 	}
 	return found

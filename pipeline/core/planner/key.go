@@ -82,7 +82,7 @@ func (s *Source) ReadsKey() bool {
 
 // CheckKeys compares the fields of keys that the spec names with some keys of a source. The error is
 // spec.Errors.
-func (p Opened) CheckKeys(source int, keys []Schema) error {
+func (p *Plan) CheckKeys(source int, keys []Schema) error {
 	var errs spec.Errors
 	for _, n := range p.Sources[source].needs {
 		path, ok := strings.CutPrefix(n.path, stream.InKey)

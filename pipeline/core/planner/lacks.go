@@ -15,12 +15,12 @@ import (
 
 // Blanks says which results of a window have no value.
 type Blanks struct {
-	plan     Opened
+	plan     *Plan
 	bySource [][]shape.Accumulator
 }
 
 // Blanks returns those of a window whose panes have inherited this, by source.
-func (p Opened) Blanks(bySource []shape.Inherited) *Blanks {
+func (p *Plan) Blanks(bySource []shape.Inherited) *Blanks {
 	b := &Blanks{plan: p}
 	for _, inherited := range bySource {
 		b.bySource = append(b.bySource, inherited.Lacks)
@@ -105,14 +105,14 @@ func (b *Blanks) columns(source int, fields []stream.Field) (columns []carry.Nam
 }
 
 // lacksOf returns the results that lack a value in the windows of a snapshot's open panes.
-func (p Opened) lacksOf(topic string, link []byte, starts []int64) (checkpoint.Lacks, error) {
+func (p *Plan) lacksOf(topic string, link []byte, starts []int64) (checkpoint.Lacks, error) {
 	source, _ := p.SourceOf(topic)
 	return p.lacksIn(source, link, starts)
 }
 
 // ChangeFrom compares a source with that of another version, which has the fields of a layout. It returns how their
 // rows differ, and the results that would have no value in a window which that version has begun.
-func (p Opened) ChangeFrom(source int, old *Layout) (checkpoint.Difference, []string) {
+func (p *Plan) ChangeFrom(source int, old *Layout) (checkpoint.Difference, []string) {
 	own := p.Sources[source].identity
 	if own != (checkpoint.Identity{}) {
 		own.Frame = p.Sources[source].frameAt(old.index)
@@ -121,14 +121,14 @@ func (p Opened) ChangeFrom(source int, old *Layout) (checkpoint.Difference, []st
 }
 
 // LacksAfter returns what a source would lack in a window that the version with a layout has begun.
-func LacksAfter(p Opened, source int, old *Layout) checkpoint.Lacks {
-	link := FirstLink(old.Stored(), shape.Description{Shape: Open(old.plan).Shape(old.index)})
+func LacksAfter(p *Plan, source int, old *Layout) checkpoint.Lacks {
+	link := FirstLink(old.Stored(), shape.Description{Shape: old.plan.Shape(old.index)})
 	lacks, _ := p.lacksIn(source, link, []int64{0}) // fields whose names clash are refused at the start
 	return lacks
 }
 
 // Baselines returns the results that follow series, and whose arguments have no samples in a carry.
-func (p Opened) Baselines(t *carry.Table) (names []string) {
+func (p *Plan) Baselines(t *carry.Table) (names []string) {
 	hasFields := false
 	var derived []string
 	for source := range p.Sources {
@@ -157,7 +157,7 @@ func (p Opened) Baselines(t *carry.Table) (names []string) {
 }
 
 // derivedWithoutColumns returns the derived fields of a source that have operations, but no column in a carry.
-func (p Opened) derivedWithoutColumns(source int, t *carry.Table) (names []string) {
+func (p *Plan) derivedWithoutColumns(source int, t *carry.Table) (names []string) {
 	for _, f := range p.Sources[source].fields {
 		if !t.Has(p.ColumnOfField(source, f).Name) {
 			names = append(names, f.Name)
@@ -169,7 +169,7 @@ func (p Opened) derivedWithoutColumns(source int, t *carry.Table) (names []strin
 // mayAddFields reports whether operations may follow a field of a topic through time that has no samples in a carry.
 // otherFields says that the version which stored it may have taken other fields. A glob, or a source without the fields
 // setting, can then take a field that was left out before, and only the next records will show that.
-func (p Opened) mayAddFields(topic string, t *carry.Table, otherFields bool) bool {
+func (p *Plan) mayAddFields(topic string, t *carry.Table, otherFields bool) bool {
 	source, isRead := p.SourceOf(topic)
 	if !isRead || !slices.ContainsFunc(p.Kinds, functions.Kind.Carried) {
 		return false
@@ -182,7 +182,7 @@ func (p Opened) mayAddFields(topic string, t *carry.Table, otherFields bool) boo
 	return mayTakeMore || p.derivedWithoutColumns(source, t) != nil
 }
 
-func (p Opened) lacksIn(source int, link []byte, starts []int64) (lacks checkpoint.Lacks, err error) {
+func (p *Plan) lacksIn(source int, link []byte, starts []int64) (lacks checkpoint.Lacks, err error) {
 	layout := p.NewLayout(source)
 	if _, err := layout.Restore(link); err != nil {
 		return lacks, err
@@ -195,7 +195,7 @@ func (p Opened) lacksIn(source int, link []byte, starts []int64) (lacks checkpoi
 	for _, start := range starts {
 		inherited[source] = t.Inherits(start)
 		// Few schemas have a field called count, so that alone is not worth a replay of every open month.
-		lacks.Narrow = lacks.Narrow || inherited[source].Narrow && TakesQuoted(p.Plan, p.Sources[source])
+		lacks.Narrow = lacks.Narrow || inherited[source].Narrow && TakesQuoted(p, p.Sources[source])
 		blanks := p.Blanks(inherited)
 		if blanks.lacksCheck(source) {
 			lacks.Unchecked = true

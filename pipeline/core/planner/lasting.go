@@ -86,11 +86,11 @@ func (known implications) decide(a, b *Lasting) bool {
 
 // compileLasting checks the compiled having of a plan with updates.every.
 func (p *Plan) compileLasting() spec.Errors {
-	if p.parts.Having == nil || p.Spec.Updates.Every == 0 {
+	if p.Having == nil || p.Spec.Updates.Every == 0 {
 		return nil
 	}
 	c := lastingChecker{Plan: p}
-	p.parts.Lasting = c.condition(p.parts.Having.tree.Root(), false)
+	p.Lasting = c.condition(p.Having.tree.Root(), false)
 	return c.errs
 }
 
@@ -151,8 +151,8 @@ func (c *lastingChecker) changes(name string) bool {
 	if read.Part != PartAggregate {
 		return read.Part != PartGroup
 	}
-	return slices.ContainsFunc(c.parts.Aggregates[read.Index].calls, func(i int) bool {
-		return c.parts.Calls[i].name != "window_start"
+	return slices.ContainsFunc(c.Aggregates[read.Index].calls, func(i int) bool {
+		return c.Calls[i].name != "window_start"
 	})
 }
 
@@ -222,7 +222,7 @@ func (c *lastingChecker) trendOf(part expression.Part) (moves traits.Trend, obst
 			"few records. Give a call of %s a name under aggregates and use that name", name, operation)
 	}
 
-	function := SoleFunction(c.parts.Aggregates[read.Index])
+	function := SoleFunction(c.Aggregates[read.Index])
 	switch {
 	case function == "":
 		return 0, fmt.Sprintf("Here, %s is a formula, which may both rise and fall. Use %s", name, lastingValues)

@@ -31,13 +31,13 @@ type Layout struct {
 
 // NewLayout makes the layout that a source has before any schema is known.
 func (p *Plan) NewLayout(source int) *Layout {
-	s := p.parts.Sources[source]
+	s := p.Sources[source]
 	l := &Layout{
 		Columns: slices.Clone(s.columns), Numbers: s.Numbers, Texts: s.Texts, Fields: slices.Clone(s.fields),
-		plan: p, index: source, source: s, fixed: len(p.parts.Inputs), names: map[string]int{}, rests: tellsApart(p.parts.Kinds),
+		plan: p, index: source, source: s, fixed: len(p.Inputs), names: map[string]int{}, rests: tellsApart(p.Kinds),
 	}
-	for i, g := range s.Groups[:len(p.parts.Groups)] {
-		field := p.parts.Groups[i]
+	for i, g := range s.Groups[:len(p.Groups)] {
+		field := p.Groups[i]
 		field.Types = slices.Concat(field.Types, g.types)
 		l.Groups = append(l.Groups, field)
 	}

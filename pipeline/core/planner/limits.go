@@ -16,7 +16,7 @@ import (
 const alignCells = 1 << 13
 
 // gatherResults is about how many results one commit takes. A quarter of them makes a commit due
-// (parts.Urgent).
+// (Plan.Urgent).
 const gatherResults = 10_000
 
 // maxOffsets is about how many bytes the offsets of one commit have. A broker writes them as one
@@ -24,11 +24,11 @@ const gatherResults = 10_000
 const maxOffsets = 700_000
 
 // Urgent is how many results and dead letters make a commit due: enough to be worth its cost.
-func (p *parts) Urgent() int { return max(p.MaxResults/4, 1) }
+func (p *Plan) Urgent() int { return max(p.MaxResults/4, 1) }
 
 // AskEvery is how often the ends of silent partitions are asked for. Answers older than three
 // times that are not trusted.
-func (p *parts) AskEvery() int64 {
+func (p *Plan) AskEvery() int64 {
 	if p.Idle == 0 {
 		return 1e9
 	}
@@ -41,18 +41,18 @@ const mostRecords = 1024
 // LastRecords is the number of records from which the watermark of a backlog is computed. The
 // windows of these records stay open, in each partition, so the number is a small part of what
 // a worker may hold.
-func (p *parts) LastRecords() int {
+func (p *Plan) LastRecords() int {
 	return int(max(min(mostRecords, int64(p.Cells)/8, p.MaxSamples/16), 1))
 }
 
 // ExactQuantiles names the functions of the plan that keep every value.
-func (p Opened) ExactQuantiles() string {
+func (p *Plan) ExactQuantiles() string {
 	return strings.Join(p.functionsOf(func(k functions.Kind) bool { return k == functions.Samples }), ", ")
 }
 
 // FewerExactQuantiles says what to do if ExactQuantiles keep too many values in the plan's window. The text begins with
 // a capital letter, and lacks the last full stop.
-func FewerExactQuantiles(p Opened) string {
+func FewerExactQuantiles(p *Plan) string {
 	text := "Raise max_samples if the worker has the memory, or shorten the window"
 	if isRollup := p.Windows.Size != p.shortest.Size; isRollup {
 		text = fmt.Sprintf("Keep the quantiles for shorter windows, and compute the windows of %s in a second pipeline that has "+

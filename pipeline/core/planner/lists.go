@@ -33,7 +33,7 @@ func (cc callCompiler) refuseListsInside(tree *expression.Tree, calls []*express
 
 // refuseListInResult returns an error if having or top.by, which is at a path, reads a list.
 func (p *Plan) refuseListInResult(at string, name expression.Read, read ResultRead) spec.Errors {
-	if read.Part != PartAggregate || !Open(p).IsList(read.Index) {
+	if read.Part != PartAggregate || !p.IsList(read.Index) {
 		return nil
 	}
 	return spec.Errors{p.Spec.ErrorAt(at, name.Offset, "%s is a list, which cannot be used in %s. Add an aggregate that "+
@@ -44,7 +44,7 @@ func (p *Plan) refuseListInResult(at string, name expression.Read, read ResultRe
 func (p *Plan) checkLists() (errs spec.Errors) {
 	items := 0
 	for i, a := range p.Spec.Aggregates {
-		limit := Open(p).listLimit(i)
+		limit := p.listLimit(i)
 		items += limit
 		at := "aggregates." + a.Name
 		switch {
@@ -55,16 +55,16 @@ func (p *Plan) checkLists() (errs spec.Errors) {
 		case items > functions.MaxListLength:
 			return append(errs, p.Spec.Errorf(at, "with this list, the limits of the lists add up to %d values, which may "+
 				"not fit in a Kafka record. Lower them to at most %d in total", items, functions.MaxListLength))
-		case int64(limit)*functions.ValuesPerItem > p.parts.MaxSamples:
+		case int64(limit)*functions.ValuesPerItem > p.MaxSamples:
 			errs = append(errs, p.Spec.Errorf(at, "one full list of %d values counts as %d towards max_samples, which is "+
-				"only %d. Lower the limit of the list, or raise max_samples", limit, limit*functions.ValuesPerItem, p.parts.MaxSamples))
+				"only %d. Lower the limit of the list, or raise max_samples", limit, limit*functions.ValuesPerItem, p.MaxSamples))
 		}
 	}
 	return errs
 }
 
 // ListCall returns the index in Calls of the call that an aggregate consists of. ok is false if it is not a list.
-func (p Opened) ListCall(aggregate int) (call int, ok bool) {
+func (p *Plan) ListCall(aggregate int) (call int, ok bool) {
 	calls := p.Aggregates[aggregate].calls
 	if len(calls) == 0 || p.Calls[calls[0]].Items == nil {
 		return 0, false
@@ -73,10 +73,10 @@ func (p Opened) ListCall(aggregate int) (call int, ok bool) {
 }
 
 // IsList reports whether an aggregate is a list.
-func (p Opened) IsList(aggregate int) bool { return p.listLimit(aggregate) > 0 }
+func (p *Plan) IsList(aggregate int) bool { return p.listLimit(aggregate) > 0 }
 
 // listLimit returns the limit of an aggregate that is a list, and 0 for any other.
-func (p Opened) listLimit(aggregate int) int {
+func (p *Plan) listLimit(aggregate int) int {
 	call, ok := p.ListCall(aggregate)
 	if !ok {
 		return 0
@@ -85,7 +85,7 @@ func (p Opened) listLimit(aggregate int) int {
 }
 
 // ListItems returns how many items the lists of one result can have together. It is 0 if the plan has no lists.
-func (p Opened) ListItems() (items int) {
+func (p *Plan) ListItems() (items int) {
 	for i := range p.Aggregates {
 		items += p.listLimit(i)
 	}
@@ -93,4 +93,4 @@ func (p Opened) ListItems() (items int) {
 }
 
 // ListFunctions names the functions of the plan that return lists.
-func (p Opened) ListFunctions() []string { return p.functionsOf(functions.Kind.Collects) }
+func (p *Plan) ListFunctions() []string { return p.functionsOf(functions.Kind.Collects) }

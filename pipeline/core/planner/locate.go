@@ -10,18 +10,18 @@ import (
 
 func (p *Plan) rules() checkpoint.Rules {
 	return checkpoint.Rules{
-		Fingerprint: p.Fingerprint, Settings: p.parts.Settings, Windows: p.parts.Windows, Label: int64(p.Spec.Window.Size),
-		Grace: p.parts.Grace, LeastGrace: p.parts.LeastGrace, WaitRetention: Open(p).waitRetention(),
-		MaxFuture: p.parts.MaxFuture, MaxReplay: p.Spec.MaxReplay,
+		Fingerprint: p.Fingerprint, Settings: p.Settings, Windows: p.Windows, Label: int64(p.Spec.Window.Size),
+		Grace: p.Grace, LeastGrace: p.LeastGrace, WaitRetention: p.waitRetention(),
+		MaxFuture: p.MaxFuture, MaxReplay: p.Spec.MaxReplay,
 		Shard: p.Shard, Sink: p.Sink, Timed: p.timed, Kind: p.Spec.Window.Kind(), ByPartition: p.Spec.Shard == spec.ShardPartition,
 		Carry: checkpoint.CarryRules{
-			Mark: p.parts.CarryMark, LeadIn: p.parts.LeadIn,
-			Continues: Open(p).continuations, Baselines: Open(p).Baselines, MayAddFields: Open(p).mayAddFields,
+			Mark: p.CarryMark, LeadIn: p.LeadIn,
+			Continues: p.continuations, Baselines: p.Baselines, MayAddFields: p.mayAddFields,
 		},
-		Identity: Open(p).Identity, Snapshots: p.parts.Snapshots.Enabled, LabelUnder: Open(p).LabelUnder, Lacks: Open(p).lacksOf,
-		Unique: Open(p).UniqueOf, Basis: Open(p).basisOf, Tables: Open(p).tableMarksOf,
-		Sources:       checkpoint.SourceRules{Spec: &p.Spec, Of: p.SourceOf, PositionOf: Open(p).positionOf},
-		SnapshotLabel: Open(p).SnapshotLabel, AnyReplay: !Open(p).LimitsReplay(),
+		Identity: p.Identity, Snapshots: p.Snapshots.Enabled, LabelUnder: p.LabelUnder, Lacks: p.lacksOf,
+		Unique: p.UniqueOf, Basis: p.basisOf, Tables: p.tableMarksOf,
+		Sources:       checkpoint.SourceRules{Spec: &p.Spec, Of: p.SourceOf, PositionOf: p.positionOf},
+		SnapshotLabel: p.SnapshotLabel, AnyReplay: !p.LimitsReplay(),
 	}
 }
 
@@ -34,12 +34,12 @@ func (p *Plan) sizeRules() (all checkpoint.Sizes) {
 }
 
 // Added returns the sinks of the rollups that some commits do not have yet.
-func (p Opened) Added(committed map[stream.Partition]checkpoint.Committed) []string {
+func (p *Plan) Added(committed map[stream.Partition]checkpoint.Committed) []string {
 	return p.sizeRules().Added(committed)
 }
 
 // Commits returns what a group has committed for one of the window sizes, as if it ran alone.
-func (p Opened) Commits(size int, committed map[stream.Partition]checkpoint.Committed) map[stream.Partition]checkpoint.Committed {
+func (p *Plan) Commits(size int, committed map[stream.Partition]checkpoint.Committed) map[stream.Partition]checkpoint.Committed {
 	own, _ := p.sizeRules().Commits(size, committed)
 	return own
 }
@@ -47,7 +47,7 @@ func (p Opened) Commits(size int, committed map[stream.Partition]checkpoint.Comm
 // timed reports whether a field holds the event time of a topic's records.
 func (p *Plan) timed(topic string) bool {
 	i, ok := p.SourceOf(topic)
-	return ok && p.parts.Sources[i].Spec.Time != nil
+	return ok && p.Sources[i].Spec.Time != nil
 }
 
 // Counts gives how many partitions of each source topic the group has committed.
@@ -82,28 +82,28 @@ func (p *Plan) Reached(o checkpoint.Origin, committed map[stream.Partition]check
 }
 
 // CompactionCut says whether compaction is the reason why a backfill leaves out the windows up to an end.
-func (p Opened) CompactionCut(id stream.Partition, b checkpoint.Bounds, wanted, skipped int64) *checkpoint.CompactionCut {
+func (p *Plan) CompactionCut(id stream.Partition, b checkpoint.Bounds, wanted, skipped int64) *checkpoint.CompactionCut {
 	return p.rules().CompactionCut(id, b, wanted, skipped)
 }
 
 // ReadHeads returns rules whose History needs no further records of these logs for an event time, whichever shard
 // it is asked about.
-func (p Opened) ReadHeads(ids []stream.Partition, from int64, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log) (checkpoint.Rules, error) {
+func (p *Plan) ReadHeads(ids []stream.Partition, from int64, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log) (checkpoint.Rules, error) {
 	return p.rules().ReadHeads(ids, from, bounds, log)
 }
 
 // History gives where the records of a shard's windows from a time on begin, for a backfill.
-func (p Opened) History(ids []stream.Partition, from int64, completeFrom *int64, live map[stream.Partition]checkpoint.Checkpoint, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log) (checkpoint.History, error) {
+func (p *Plan) History(ids []stream.Partition, from int64, completeFrom *int64, live map[stream.Partition]checkpoint.Checkpoint, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log) (checkpoint.History, error) {
 	return p.rules().History(ids, from, completeFrom, live, bounds, log)
 }
 
 // FindRecreated returns the source topics that begin later than the first results in their sinks, and when they begin.
-func (p Opened) FindRecreated(firstResults map[string]checkpoint.ResultWindow, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log) (map[string]int64, error) {
+func (p *Plan) FindRecreated(firstResults map[string]checkpoint.ResultWindow, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log) (map[string]int64, error) {
 	return p.rules().FindRecreated(firstResults, bounds, log)
 }
 
 // FindYoungTopics is like FindRecreated, but judges each topic as if no other one shared its sink.
-func (p Opened) FindYoungTopics(
+func (p *Plan) FindYoungTopics(
 	firstResults map[string]checkpoint.ResultWindow, bounds map[stream.Partition]checkpoint.Bounds, log checkpoint.Log,
 ) (map[string]int64, error) {
 	rules := p.rules()

@@ -217,12 +217,12 @@ func (d *sourceCompiler) bindKeys(l *Lookup) {
 func (l *Lookup) NumberDoubts() []lookup.Doubt { return join.Doubts(l.Spec.Table, l.Readings) }
 
 // ReadsTables reports whether a source of the plan has a lookup.
-func (p Opened) ReadsTables() bool {
+func (p *Plan) ReadsTables() bool {
 	return slices.ContainsFunc(p.Sources, func(s *Source) bool { return len(s.Lookups) > 0 })
 }
 
 // SameLookup returns the plan's copy of a lookup of another window size.
-func (p Opened) SameLookup(other *Lookup) *Lookup {
+func (p *Plan) SameLookup(other *Lookup) *Lookup {
 	for _, s := range p.Sources {
 		for _, l := range s.Lookups {
 			if l.Path == other.Path {

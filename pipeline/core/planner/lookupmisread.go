@@ -36,7 +36,7 @@ func (cc callCompiler) misreadInAggregate(c *expression.Checked, r expression.Re
 
 // misreadInResults checks having and top.by.
 func (d *sourceCompiler) misreadInResults() (errs spec.Errors) {
-	for _, e := range Open(d.plan).ResultExpressions() {
+	for _, e := range d.plan.ResultExpressions() {
 		for _, r := range e.Reads {
 			switch r.Type {
 			case expression.Number, expression.Seconds, expression.Value:
@@ -53,11 +53,11 @@ func (d *sourceCompiler) misreadInResults() (errs spec.Errors) {
 // columnsInResult returns the columns whose text can be a value of a result.
 func (d *sourceCompiler) columnsInResult(r ResultRead) (columns []string) {
 	if r.Part == PartAggregate {
-		for _, input := range d.plan.parts.Aggregates[r.Index].chooses {
+		for _, input := range d.plan.Aggregates[r.Index].chooses {
 			columns = append(columns, d.Inputs[input].columns...)
 		}
 	}
-	group := r.Index - len(Open(d.plan).kept())
+	group := r.Index - len(d.plan.kept())
 	if r.Part == PartGroup && group >= 0 && d.Groups[group].derived.as == expression.Value {
 		return d.columnsBehind(d.Groups[group].derived.name)
 	}

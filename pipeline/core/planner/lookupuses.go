@@ -39,7 +39,7 @@ func (d *sourceCompiler) noteLookupUses() {
 		d.errs = append(d.errs, d.plan.Spec.Errorf(d.Spec.Path+".unique", "deduplication cannot depend on a lookup table, "+
 			"because editing the table would change which records are duplicates. Use the fields of the lookup's key instead"))
 	}
-	groups := min(len(d.plan.parts.Groups), len(d.Groups)) // There are fewer after an error.
+	groups := min(len(d.plan.Groups), len(d.Groups)) // There are fewer after an error.
 	for _, l := range d.Lookups {
 		l.InWhere = d.where != nil && slices.Contains(d.lookupsOf(d.where.checked), l)
 		l.InGroups = slices.Contains(d.lookupsOfGroups(slices.Concat(d.Groups[:groups], d.Matches)), l)
@@ -79,7 +79,7 @@ func (s *Source) feedsLookupKey(path string) (feeds bool) {
 }
 
 // UnreadLookups finds the lookups of which the spec reads no column. The error is spec.Errors.
-func (p Opened) UnreadLookups() error {
+func (p *Plan) UnreadLookups() error {
 	var errs spec.Errors
 	for _, s := range p.Sources {
 		for _, l := range s.Lookups {

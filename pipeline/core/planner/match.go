@@ -29,8 +29,8 @@ func (p *Plan) sinkBy(template, topic string) string {
 		return name
 	}
 	var found []string
-	if i, ok := p.SourceOf(topic); ok && p.parts.Sources[i].regex != nil {
-		found = p.parts.Sources[i].regex.FindStringSubmatch(topic)
+	if i, ok := p.SourceOf(topic); ok && p.Sources[i].regex != nil {
+		found = p.Sources[i].regex.FindStringSubmatch(topic)
 	}
 	return stream.Captures.ReplaceAllStringFunc(name, func(c string) string {
 		if n, err := strconv.Atoi(c[1 : len(c)-1]); err == nil && n < len(found) {
@@ -57,12 +57,12 @@ func (p *Plan) DeadLetter() string {
 // SourceOf gives the source that a topic belongs to: the one that names it exactly, else the
 // first whose patterns match it.
 func (p *Plan) SourceOf(topic string) (int, bool) {
-	for i, s := range p.parts.Sources {
+	for i, s := range p.Sources {
 		if !matchesAny(s.Spec.Exclude, topic) && slices.Contains(s.Spec.Topics, topic) {
 			return i, true
 		}
 	}
-	for i, s := range p.parts.Sources {
+	for i, s := range p.Sources {
 		if !matchesAny(s.Spec.Exclude, topic) && s.named(topic) {
 			return i, true
 		}
@@ -82,7 +82,7 @@ func (p *Plan) CheckTopic(topic string) error {
 		return err
 	}
 	var by []string
-	for _, s := range p.parts.Sources {
+	for _, s := range p.Sources {
 		if matchesAny(s.Spec.Exclude, topic) {
 			continue
 		}
@@ -107,7 +107,7 @@ func (p *Plan) Matches(topic string, writers []*Plan) bool {
 	if !ok {
 		return false
 	}
-	if slices.Contains(p.parts.Sources[i].Spec.Topics, topic) {
+	if slices.Contains(p.Sources[i].Spec.Topics, topic) {
 		return true
 	}
 	if strings.HasPrefix(topic, "__") || strings.HasPrefix(topic, statePrefix) {
@@ -119,7 +119,7 @@ func (p *Plan) Matches(topic string, writers []*Plan) bool {
 // Exact are the topics that the sources name without a pattern.
 func (p *Plan) Exact() []string {
 	var names []string
-	for _, s := range p.parts.Sources {
+	for _, s := range p.Sources {
 		names = append(names, s.exact()...)
 	}
 	return names
@@ -128,11 +128,11 @@ func (p *Plan) Exact() []string {
 // Writes reports whether the topic is a sink of p, or has its updates or its dead letters.
 func (p *Plan) Writes(topic string) bool {
 	return topic == p.DeadLetter() || p.isSink(topic) || p.WritesUpdates(topic) ||
-		slices.ContainsFunc(p.parts.Rollups, func(r *Plan) bool { return r.isSink(topic) })
+		slices.ContainsFunc(p.Rollups, func(r *Plan) bool { return r.isSink(topic) })
 }
 
 // WritesResults reports whether a topic has the final results of one of the plan's window sizes.
-func (p Opened) WritesResults(topic string) bool {
+func (p *Plan) WritesResults(topic string) bool {
 	return p.Writes(topic) && topic != p.DeadLetter() && !p.WritesUpdates(topic)
 }
 
@@ -140,7 +140,7 @@ func (p Opened) WritesResults(topic string) bool {
 // still exists or not.
 func (p *Plan) isSink(topic string) bool {
 	if stream.Captures.MatchString(p.Spec.Sink.Topic) {
-		return slices.ContainsFunc(p.parts.Sources, func(s *Source) bool {
+		return slices.ContainsFunc(p.Sources, func(s *Source) bool {
 			sinks, err := s.sinks(p.Spec.Sink.Topic)
 			return err == nil && sinks.MatchString(topic) // Compile checked it
 		})
@@ -207,7 +207,7 @@ func (p *Plan) checkTopics() (errs spec.Errors) {
 	}
 	for _, c := range stream.Captures.FindAllString(template, -1) {
 		n, _ := strconv.Atoi(c[1 : len(c)-1])
-		for _, s := range p.parts.Sources {
+		for _, s := range p.Sources {
 			if s.regex == nil || s.regex.NumSubexp() < n {
 				errs = append(errs, p.Spec.Errorf("sink.topic",
 					"%s has no capture group for %s. Give it a regex with enough groups, such as `regex: \"(.*)-raw\"`",
@@ -231,7 +231,7 @@ func (p *Plan) checkTopics() (errs spec.Errors) {
 
 // checkCaptures finds a template whose captures make the expression of its sinks too large.
 func (p *Plan) checkCaptures() (errs spec.Errors) {
-	for _, s := range p.parts.Sources {
+	for _, s := range p.Sources {
 		var wrong *syntax.Error
 		if _, err := s.sinks(p.Spec.Sink.Topic); errors.As(err, &wrong) {
 			errs = append(errs, p.Spec.Errorf("sink.topic", "cannot build a regular expression that matches the sink "+
@@ -244,7 +244,7 @@ func (p *Plan) checkCaptures() (errs spec.Errors) {
 // checkExact finds a topic that two sources name.
 func (p *Plan) checkExact() (errs spec.Errors) {
 	by := map[string]string{}
-	for _, s := range p.parts.Sources {
+	for _, s := range p.Sources {
 		for i, name := range s.Spec.Topics {
 			if stream.IsGlob(name) {
 				continue

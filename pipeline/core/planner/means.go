@@ -10,10 +10,10 @@ import (
 
 // AveragedMean returns a field of which the plan takes the mean, although it is a mean itself, or else "". The source
 // gets the field from the writer, which has the given results. If the specs do not name it, it is a pattern such as mean_*.
-func AveragedMean(p Opened, source int, writer *Plan, results ResultFields) string {
+func AveragedMean(p *Plan, source int, writer *Plan, results ResultFields) string {
 	for _, name := range p.averaged(source, results.All()) {
-		if i := slices.IndexFunc(Open(writer).Aggregates, func(a aggregate) bool { return a.at == "aggregates."+name }); i >= 0 {
-			if SoleFunction(Open(writer).Aggregates[i]) == "mean" {
+		if i := slices.IndexFunc(writer.Aggregates, func(a aggregate) bool { return a.at == "aggregates."+name }); i >= 0 {
+			if SoleFunction(writer.Aggregates[i]) == "mean" {
 				return name
 			}
 		} else if op, _ := ResultOperation(writer, name); op == "mean" && results.MayCompute(name) {
@@ -24,7 +24,7 @@ func AveragedMean(p Opened, source int, writer *Plan, results ResultFields) stri
 }
 
 // averaged returns the paths that the plan's means read in a source, whose records have the given names and patterns.
-func (p Opened) averaged(source int, names []string) (paths []string) {
+func (p *Plan) averaged(source int, names []string) (paths []string) {
 	s := p.Sources[source]
 	for _, a := range p.Aggregates {
 		for _, c := range a.written {
@@ -46,7 +46,7 @@ func (p Opened) averaged(source int, names []string) (paths []string) {
 		numbers = append(numbers, stream.Field{Path: name})
 	}
 	anyListed := func(path string) (stream.Field, bool) { return stream.Field{Path: path}, true }
-	for _, f := range slices.Concat(p.Select(source, numbers, anyListed), ListedArrays(p.Plan, source)) {
+	for _, f := range slices.Concat(p.Select(source, numbers, anyListed), ListedArrays(p, source)) {
 		paths = append(paths, stream.ArrayOf(f))
 	}
 	return paths

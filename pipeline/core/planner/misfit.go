@@ -91,7 +91,7 @@ func (p *Plan) describeMisfit(s *Source, n fieldReference, typ string, known []S
 	if path := throughArray(n, known); path != "" && !stream.IsInside(path, n.path) {
 		return wrong + s.hint(n, path)
 	}
-	slice := Open(p).slicerOf(s) // It knows what the source hashes.
+	slice := p.slicerOf(s) // It knows what the source hashes.
 	isHashed := slices.Contains(slice.found.Basis, n.path) && strings.HasPrefix(n.at, s.Spec.Path+".")
 	for _, schema := range known {
 		for _, path := range schema.Known() {
@@ -117,7 +117,7 @@ func (p *Plan) underAggregates(n fieldReference, known []Schema) string {
 	name := p.Operations[op].Name
 	return fmt.Sprintf(". Operations apply only to numbers, so to compute %s of a string field, remove it from fields "+
 		"and write %s",
-		name, p.Spec.Advise(advice.Set("aggregates."+stream.OutputName(name, n.name), name+"("+p.parts.Sources[0].reference(leafAt(n.name))+")")))
+		name, p.Spec.Advise(advice.Set("aggregates."+stream.OutputName(name, n.name), name+"("+p.Sources[0].reference(leafAt(n.name))+")")))
 }
 
 func takes(s Schema, path string, form stream.Form) bool {

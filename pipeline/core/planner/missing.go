@@ -133,7 +133,7 @@ func (s *Source) unmatchedMissing(known []Schema) (all []fieldReference) {
 
 // NamedInMissing returns the keys of source.missing that are not globs.
 func NamedInMissing(p *Plan, source int) (paths []string) {
-	for _, e := range p.parts.Sources[source].missing {
+	for _, e := range p.Sources[source].missing {
 		if !e.fields.glob {
 			paths = append(paths, e.fields.text)
 		}

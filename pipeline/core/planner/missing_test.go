@@ -37,8 +37,8 @@ func TestMistakesInMissing(t *testing.T) {
 }
 
 func TestEditOfMissingIsLikeOneOfWhere(t *testing.T) {
-	compile := func(setting string) planner.Opened {
-		return planner.Open(testkit.Parsed(t, "pipelines: {p: {window: 1m, operations: increase, source: {topics: t, "+setting+"}}}"))
+	compile := func(setting string) *planner.Plan {
+		return testkit.Parsed(t, "pipelines: {p: {window: 1m, operations: increase, source: {topics: t, "+setting+"}}}")
 	}
 	base := compile("missing: [-9999, .inf]")
 	for setting, want := range map[string]checkpoint.Difference{

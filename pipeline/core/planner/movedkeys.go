@@ -13,13 +13,13 @@ import (
 // shard would go on to write empty results for max_gap.
 
 // ShardsByKey reports whether only the key of a record decides the shard of its group.
-func (p Opened) ShardsByKey() bool {
+func (p *Plan) ShardsByKey() bool {
 	return p.ByPartition() && !slices.Contains(p.Spec.GroupBy, metaPartition)
 }
 
 // CheckPartitions returns a Stop if groups have moved between shards, because a topic that had some partitions
 // has more now. had is 0 if it is not known.
-func (p Opened) CheckPartitions(topic string, had, has int) error {
+func (p *Plan) CheckPartitions(topic string, had, has int) error {
 	if had == 0 || has <= had || !p.ShardsByKey() {
 		return nil
 	}

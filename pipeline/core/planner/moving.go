@@ -19,11 +19,11 @@ import (
 // compileMoving sets Moving, and refuses the uses of tables under which a series cannot be followed. The plan must have
 // no other errors.
 func (p *Plan) compileMoving(compilers []*sourceCompiler) (errs spec.Errors) {
-	functions := Open(p).CarriedFunctions()
+	functions := p.CarriedFunctions()
 	if len(functions) == 0 {
 		return nil
 	}
-	moving := make([]bool, p.parts.Keys)
+	moving := make([]bool, p.Keys)
 	for _, d := range compilers {
 		if len(d.Lookups) == 0 {
 			continue
@@ -34,10 +34,10 @@ func (p *Plan) compileMoving(compilers []*sourceCompiler) (errs spec.Errors) {
 		}
 	}
 	// Sessions and spans are always recomputed after an edit, so without dated rows nothing moves in them.
-	if errs != nil || !p.parts.Carries || !slices.Contains(moving, true) {
+	if errs != nil || !p.Carries || !slices.Contains(moving, true) {
 		return errs
 	}
-	p.parts.Moving = moving
+	p.Moving = moving
 	for _, d := range compilers {
 		if errs = d.checkDevices(functions[0]); errs != nil {
 			break
@@ -56,7 +56,7 @@ func (d *sourceCompiler) refuseDatedRows(function string) (errs spec.Errors) {
 				"together with %s. If a dated row left a series out for a while, that time would still count. "+
 				"Put the column into group_by and select the results with having, or move it to a table without since",
 				l.Spec.Name, function))
-		case (l.InGroups || l.InSeries) && d.plan.parts.FollowsInside:
+		case (l.InGroups || l.InSeries) && d.plan.FollowsInside:
 			errs = append(errs, d.plan.Spec.Errorf(l.Path+".since", "with session windows or window.from, %s cannot follow "+
 				"a series that a dated row moves to another group, and would count it in both. "+
 				"Take the columns of group_by and series from a table without since", function))
@@ -69,8 +69,8 @@ func (d *sourceCompiler) refuseDatedRows(function string) (errs spec.Errors) {
 func (d *sourceCompiler) checkDevices(function string) spec.Errors {
 	p := d.plan
 	var fixed, moving []string
-	for part, name := range Open(p).KeyNames() {
-		if p.parts.Moving[part] {
+	for part, name := range p.KeyNames() {
+		if p.Moving[part] {
 			moving = append(moving, name)
 		} else {
 			fixed = append(fixed, name)
@@ -130,7 +130,7 @@ func (s *Source) fieldsBeyond(known []string, name string, seen map[string]bool)
 
 // feedsCounter reports whether differences are taken of a value that depends on a lookup.
 func (d *sourceCompiler) feedsCounter(l *Lookup) bool {
-	for i, in := range d.plan.parts.Inputs {
+	for i, in := range d.plan.Inputs {
 		if slices.ContainsFunc(in.Kinds, stream.IsDifference) && d.inputDependsOn(i, l) {
 			return true
 		}

@@ -67,7 +67,7 @@ func HasValue(b *stream.Batch, c *stream.Column, row int) bool {
 }
 
 // DependsOn reports whether the expression at a path of the spec reads a field, itself or through derived fields.
-func DependsOn(p Opened, at string, f ReadField) bool {
+func DependsOn(p *Plan, at string, f ReadField) bool {
 	return slices.ContainsFunc(p.Sources, func(s *Source) bool {
 		return p.hasPart(s, func(path string, part expression.Part) bool {
 			name, isName := part.Name()
@@ -82,7 +82,7 @@ func DependsOn(p Opened, at string, f ReadField) bool {
 
 // ReadFields returns the fields and headers that a source reads by name, each once. The field of the event time is not
 // among them, because a record without it is rejected.
-func (p Opened) ReadFields(source int) (all []ReadField) {
+func (p *Plan) ReadFields(source int) (all []ReadField) {
 	s := p.Sources[source]
 	references := slices.Clone(s.needs)
 	if len(p.Operations) > 0 {
@@ -114,7 +114,7 @@ func (p Opened) ReadFields(source int) (all []ReadField) {
 }
 
 // isOptional reports whether a use of a field expects records that lack it.
-func (p Opened) isOptional(s *Source, n fieldReference) bool {
+func (p *Plan) isOptional(s *Source, n fieldReference) bool {
 	before, _, _ := p.around(s, n)
 	return n.read.Guarded || strings.HasSuffix(strings.TrimSpace(before), "??")
 }

@@ -12,10 +12,10 @@ import (
 // compileNaming compiles sink.fields, and checks that the placeholders of sink.name stand for groups.
 func (p *Plan) compileNaming() (errs spec.Errors) {
 	if sink := p.Spec.Sink; sink.Fields != "" {
-		p.parts.Naming = stream.Naming{Template: sink.Fields, Verbatim: sink.Format == spec.FormatInflux, Taken: p.takenWithAggregates()}
+		p.Naming = stream.Naming{Template: sink.Fields, Verbatim: sink.Format == spec.FormatInflux, Taken: p.takenWithAggregates()}
 	}
 	for _, name := range p.Spec.Sink.NamedBy() {
-		if !slices.ContainsFunc(Open(p).ResultGroups(), func(g stream.GroupField) bool { return g.Name == name && !g.Entries }) {
+		if !slices.ContainsFunc(p.ResultGroups(), func(g stream.GroupField) bool { return g.Name == name && !g.Entries }) {
 			errs = append(errs, p.Spec.Errorf("sink.name",
 				"found {%s}, but the results are not grouped by a field of that name; %s", name, p.namingAdvice(name)))
 		}

@@ -62,7 +62,7 @@ const noSuchField = "no source topic has a field "
 // error is a Stop.
 func (p *Plan) CheckFields(schemas func(source int) []Schema) error {
 	var errs spec.Errors
-	for i, s := range p.parts.Sources {
+	for i, s := range p.Sources {
 		for _, n := range s.needs {
 			if e, wrong := p.checkNeed(i, n, schemas); wrong && stream.InValue(n.path) {
 				errs = append(errs, e)
@@ -82,7 +82,7 @@ func (p *Plan) CheckFields(schemas func(source int) []Schema) error {
 // topics, so they are no reason to stop. The error is spec.Errors.
 func (p *Plan) CheckNames(schemas func(source int) []Schema) error {
 	var errs spec.Errors
-	for i, s := range p.parts.Sources {
+	for i, s := range p.Sources {
 		known := schemas(i)
 		_, idle := p.checkTaken(i, schemas)
 		errs = append(errs, idle...)
@@ -130,15 +130,15 @@ func (p *Plan) checkNeed(source int, n fieldReference, schemas func(source int) 
 	case found:
 		return quotingSamples(known, func(known []Schema) spec.Error {
 			typ, _, _ := describe(known, n.path, n.form)
-			return p.misfit(p.parts.Sources[source], n, typ, known)
+			return p.misfit(p.Sources[source], n, typ, known)
 		}), true
 	case n.shared && p.elsewhere(n, schemas):
 		return e, false
 	case n.path == "":
 		return p.Spec.ErrorAt(n.at, n.offset, "map renames field %s to %s, so use the new name outside the source",
-			n.name, p.parts.Sources[source].Spec.Map[n.name]), true
+			n.name, p.Sources[source].Spec.Map[n.name]), true
 	}
-	return p.absentField(p.parts.Sources[source], n, known).About(mistake.AbsentField, n.name), true
+	return p.absentField(p.Sources[source], n, known).About(mistake.AbsentField, n.name), true
 }
 
 // absentField returns the error for a name that no schema of a source has, with the best hint that there is.
@@ -150,7 +150,7 @@ func (p *Plan) absentField(s *Source, n fieldReference, known []Schema) spec.Err
 		return p.Spec.ErrorAt(n.at, n.offset, noSuchField+"%s. The derived field %s is a single value, "+
 			"so it has no elements to select", n.name, derived)
 	}
-	if !n.read.Guarded && Open(p).meansPi(s, n.name) {
+	if !n.read.Guarded && p.meansPi(s, n.name) {
 		return p.Spec.ErrorAt(n.at, n.offset, noSuchField+"%s%s (%s)", n.name, s.suggest(n, known), writePi)
 	}
 	if quoted := p.forgottenQuotes(s, n); !quoted.IsZero() {
@@ -170,7 +170,7 @@ func globAdvice(n fieldReference) string {
 
 // elsewhere reports whether another source has a field of that name, or may have one.
 func (p *Plan) elsewhere(n fieldReference, schemas func(source int) []Schema) bool {
-	for i, s := range p.parts.Sources {
+	for i, s := range p.Sources {
 		known := schemas(i)
 		if _, derived := s.find(n.name); derived || len(known) == 0 || !stream.InValue(s.path(n.name)) {
 			return true

@@ -70,7 +70,7 @@ func (c *Coverage) renaming(a additions) string {
 	if !c.source.oneTopic() {
 		reach = " in all topics of the source"
 	}
-	naming, op := Open(c.plan).Naming, c.plan.Operations[0].Name
+	naming, op := c.plan.Naming, c.plan.Operations[0].Name
 	return fmt.Sprintf("That renames results such as %s to %s%s.", naming.Of(op, a.replaced[0]), naming.Of(op, a.replaced[1]), reach)
 }
 

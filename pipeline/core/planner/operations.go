@@ -20,7 +20,7 @@ func (p *Plan) compileOperations() (errs spec.Errors) {
 	for i, name := range p.Spec.Operations {
 		if f, _ := functions.Lookup(name); f.Operation {
 			p.Operations = append(p.Operations, f)
-			p.parts.Slots = append(p.parts.Slots, kindSlot(&p.parts.Kinds, f.Kind))
+			p.Slots = append(p.Slots, kindSlot(&p.Kinds, f.Kind))
 		} else if items[i] != "" || name == "" {
 			errs = append(errs, p.refuseOperation(items, i))
 		}

@@ -13,13 +13,13 @@ import (
 // Output is the output record of a shard whose sources have these layouts. A layout is nil if
 // the source has none yet. Output fails if two columns would have the same name.
 func (p *Plan) Output(layouts []*Layout) (stream.Output, error) {
-	out := stream.Output{Operations: p.Operations, Naming: p.parts.Naming, Sources: make([][]stream.Field, len(p.parts.Sources))}
+	out := stream.Output{Operations: p.Operations, Naming: p.Naming, Sources: make([][]stream.Field, len(p.Sources))}
 	out.TimeIsStart = p.Spec.Sink.Time == spec.SinkTimeStart
 	out.TimeIsEnd = p.Spec.Sink.Time == spec.SinkTimeEnd
 	out.Timestamps = p.Spec.Sink.Timestamps
 	out.Types = p.sinkTypes()
 	out.Group = slices.Clone(p.kept())
-	for i, g := range p.parts.Groups {
+	for i, g := range p.Groups {
 		out.Group = append(out.Group, joined(g, i, layouts))
 	}
 	for s, l := range layouts {
@@ -27,10 +27,10 @@ func (p *Plan) Output(layouts []*Layout) (stream.Output, error) {
 			out.Sources[s] = slices.Clone(l.Fields)
 		}
 	}
-	for i := range p.parts.Aggregates {
+	for i := range p.Aggregates {
 		out.Aggregates = append(out.Aggregates, p.aggregateOf(i, layouts))
 	}
-	if Open(p).RankField() != "" {
+	if p.RankField() != "" {
 		out.Aggregates = append(out.Aggregates, p.rankAggregate())
 	}
 	if !out.Naming.Verbatim { // else their signs tell them apart
@@ -66,7 +66,7 @@ func (p *Plan) taken() map[string]string {
 	if p.Spec.Updates.Enabled() {
 		by[stream.StatusField] = "the status field of updates"
 	}
-	for i, g := range p.parts.Groups {
+	for i, g := range p.Groups {
 		by[g.Name] = "the group_by field " + p.groupName(i)
 	}
 	for i, g := range p.kept() {
@@ -78,7 +78,7 @@ func (p *Plan) taken() map[string]string {
 // takenWithAggregates is taken, and the names of aggregates, timestamps and the rank.
 func (p *Plan) takenWithAggregates() map[string]string {
 	by := p.takenBesideRank()
-	if rank := Open(p).RankField(); rank != "" {
+	if rank := p.RankField(); rank != "" {
 		by[rank] = "top.rank"
 	}
 	return by
@@ -99,10 +99,10 @@ func (p *Plan) takenBesideRank() map[string]string {
 
 // groupName returns the name of one of Groups, as the spec writes it.
 func (p *Plan) groupName(i int) string {
-	if names := p.Spec.Keys()[len(p.kept()):]; len(names) == len(p.parts.Groups) {
+	if names := p.Spec.Keys()[len(p.kept()):]; len(names) == len(p.Groups) {
 		return names[i]
 	}
-	return p.parts.Groups[i].Name // the plan has errors
+	return p.Groups[i].Name // the plan has errors
 }
 
 // checkNames finds two columns that would have the same name.
@@ -113,7 +113,7 @@ func (p *Plan) checkNames(out stream.Output) error {
 		if f.Operation == "" {
 			continue
 		}
-		if f.Of.Elements == stream.EachElement && WritesLines(Open(p)) {
+		if f.Of.Elements == stream.EachElement && WritesLines(p) {
 			arrays[f.Name] = f
 		}
 		if other, ok := from[f.Name]; ok {
@@ -136,22 +136,22 @@ func (p *Plan) checkNames(out stream.Output) error {
 // originOf names an operation of a field for messages.
 func (p *Plan) originOf(f stream.ResultField) string {
 	origin := fmt.Sprintf("%s of %s", f.Operation, f.Of.Path)
-	if len(p.parts.Sources) > 1 {
-		origin += " in " + p.parts.Sources[f.Source].Spec.Path
+	if len(p.Sources) > 1 {
+		origin += " in " + p.Sources[f.Source].Spec.Path
 	}
 	return origin
 }
 
 // nameClash returns the error for an operation of a field that would get the name of something else.
 func (p *Plan) nameClash(other string, f stream.ResultField, name string) error {
-	return stream.StopAt(p.Spec.Errorf(p.parts.Sources[f.Source].Spec.Path, "%s and %s would both be written as %s. Rename one of "+
+	return stream.StopAt(p.Spec.Errorf(p.Sources[f.Source].Spec.Path, "%s and %s would both be written as %s. Rename one of "+
 		"them with map, or add it to exclude_fields", other, p.originOf(f), name))
 }
 
 // WritesAvro reports whether the results are in Avro.
-func WritesAvro(p Opened) bool {
+func WritesAvro(p *Plan) bool {
 	return cmp.Or(p.Spec.Sink.Format, spec.FormatAvro) == spec.FormatAvro
 }
 
 // WritesLines reports whether the results are in line protocol.
-func WritesLines(p Opened) bool { return p.Spec.Sink.Format == spec.FormatInflux }
+func WritesLines(p *Plan) bool { return p.Spec.Sink.Format == spec.FormatInflux }

@@ -11,7 +11,7 @@ import (
 
 // Patterns returns the globs, or the regex, by which a source matches a topic. It returns none if the
 // source names the topic exactly.
-func (p Opened) Patterns(topic string) []string {
+func (p *Plan) Patterns(topic string) []string {
 	i, ok := p.SourceOf(topic)
 	if !ok || slices.Contains(p.Sources[i].Spec.Topics, topic) {
 		return nil
@@ -22,7 +22,7 @@ func (p Opened) Patterns(topic string) []string {
 }
 
 // HasPatterns reports whether a source has a glob or a regex, so that its topics can change while the pipeline runs.
-func (p Opened) HasPatterns() bool {
+func (p *Plan) HasPatterns() bool {
 	return slices.ContainsFunc(p.Sources, (*Source).hasPattern)
 }
 
@@ -53,7 +53,7 @@ func (p *Plan) SharedSink(q *Plan, writers []*Plan) (sink string, ok bool) {
 // coveredSink returns the sink of a name or pattern of p whose topics q reads too, if both name their
 // sinks alike.
 func (p *Plan) coveredSink(q *Plan, writers []*Plan) (sink string, ok bool) {
-	if !slices.ContainsFunc(q.parts.Sources, (*Source).hasPattern) {
+	if !slices.ContainsFunc(q.Sources, (*Source).hasPattern) {
 		return "", false
 	}
 	for _, name := range p.Exact() {
@@ -61,10 +61,10 @@ func (p *Plan) coveredSink(q *Plan, writers []*Plan) (sink string, ok bool) {
 			return p.Sink(name), true
 		}
 	}
-	for _, s := range p.parts.Sources {
+	for _, s := range p.Sources {
 		for _, pattern := range s.patterns() {
 			covers := func(other *Source) bool { return other.covers(s, pattern) }
-			if (s.regex != nil || stream.IsGlob(pattern)) && p.Spec.Sink.Topic == q.Spec.Sink.Topic && slices.ContainsFunc(q.parts.Sources, covers) {
+			if (s.regex != nil || stream.IsGlob(pattern)) && p.Spec.Sink.Topic == q.Spec.Sink.Topic && slices.ContainsFunc(q.Sources, covers) {
 				return strings.ReplaceAll(p.Spec.Sink.Topic, stream.Placeholder, pattern), true
 			}
 		}

@@ -1,14 +1,12 @@
 // Package planner compiles a pipeline of a spec to a Plan. The plan says which topics belong to the pipeline, which
 // fields are read from their records, what is computed from those fields, and what the results look like.
 //
-//	spec.Pipeline -> Compile -> Plan -> Open -> Opened
+//	spec.Pipeline -> Compile -> Plan
 //
 // Begin with Compile in this file. Package spec has already checked the structure of the spec, and Compile checks its
 // meaning and reports all mistakes together. It needs neither a cluster nor a registry.
 //
-// A Plan is immutable, so everything that runs the pipeline can share it. Other programs get it through package
-// pipeline, and see only its spec, a few other fields and its methods. The internal packages that run a plan call Open,
-// which gives them the compiled parts as plain data without making these parts public.
+// A Plan is immutable, so everything that runs the pipeline can share it.
 package planner
 
 import (
@@ -31,12 +29,6 @@ type Plan struct {
 	Operations  []functions.Function
 	Fingerprint checkpoint.Fingerprint
 
-	parts   parts
-	refused []string // the paths of the expressions that have mistakes
-}
-
-// parts are what a plan is made of: plain data, for the packages that run it.
-type parts struct {
 	stream.Windows
 	Settings               checkpoint.Settings
 	Start                  checkpoint.StartMark
@@ -83,16 +75,8 @@ type parts struct {
 	DifferenceGap int64          // how long a series is remembered, ns; at least MaxGap
 	Starts        int            // the input with the start times of counters, or Absent
 	shortest      stream.Windows // those of the first size
+	refused       []string       // the paths of the expressions that have mistakes
 }
-
-// Opened is a plan with its parts open. A Plan alone does not show them.
-type Opened struct {
-	*Plan
-	*parts
-}
-
-// Open gives the packages that run a plan its parts.
-func Open(p *Plan) Opened { return Opened{p, &p.parts} }
 
 // Options say how a plan is run.
 type Options struct {
@@ -107,14 +91,8 @@ type Options struct {
 	// Cells is the bound of alignment (align.go): about how many group states a worker holds open
 	// for the partitions that are ahead, one for each group, pane and partition. 0 means 8,192.
 	Cells int
-
-	snapshots bool // windows of any size have them
-}
-
-// WithSnapshots returns options under which short windows have snapshots too. It is for simulations.
-func WithSnapshots(o Options) Options {
-	o.snapshots = true
-	return o
+	// Snapshots gives short windows snapshots too. It is for simulations.
+	Snapshots bool
 }
 
 // Compile checks what a spec means. The error is spec.Errors and has all mistakes.
@@ -131,22 +109,20 @@ func compile(p spec.Pipeline, o Options) (*Plan, spec.Errors) {
 	plan := &Plan{
 		Spec:        p,
 		Fingerprint: checkpoint.FingerprintOf(p),
-		parts: parts{
-			Windows:    windowsOf(p.Window),
-			shortest:   windowsOf(p.Window),
-			Starts:     Absent,
-			Settings:   checkpoint.SettingsOf(p),
-			Start:      checkpoint.MarkOfStart(p.Start),
-			Grace:      int64(p.Window.Grace),
-			Idle:       int64(p.Idle),
-			LeastGrace: int64(p.Window.LeastGrace()),
-			LeastIdle:  int64(p.LeastIdle()),
-			MaxFuture:  int64(p.MaxFuture),
-			MaxResults: cmp.Or(o.Results, gatherResults),
-			MaxOffsets: cmp.Or(o.Offsets, maxOffsets),
-			Cells:      cmp.Or(o.Cells, alignCells),
-			MaxSamples: cmp.Or(p.MaxSamples, math.MaxInt64),
-		},
+		Windows:     windowsOf(p.Window),
+		shortest:    windowsOf(p.Window),
+		Starts:      Absent,
+		Settings:    checkpoint.SettingsOf(p),
+		Start:       checkpoint.MarkOfStart(p.Start),
+		Grace:       int64(p.Window.Grace),
+		Idle:        int64(p.Idle),
+		LeastGrace:  int64(p.Window.LeastGrace()),
+		LeastIdle:   int64(p.LeastIdle()),
+		MaxFuture:   int64(p.MaxFuture),
+		MaxResults:  cmp.Or(o.Results, gatherResults),
+		MaxOffsets:  cmp.Or(o.Offsets, maxOffsets),
+		Cells:       cmp.Or(o.Cells, alignCells),
+		MaxSamples:  cmp.Or(p.MaxSamples, math.MaxInt64),
 	}
 	var compilers []*sourceCompiler
 	errs := append(plan.compileOperations(), plan.refuseEvery()...)
@@ -155,7 +131,7 @@ func compile(p spec.Pipeline, o Options) (*Plan, spec.Errors) {
 		d, bad := plan.compileSource(s)
 		errs = append(errs, bad...)
 		compilers = append(compilers, d)
-		plan.parts.Sources = append(plan.parts.Sources, d.Source)
+		plan.Sources = append(plan.Sources, d.Source)
 	}
 	vm := expression.Options{VM: o.VM}
 	if errs == nil {
@@ -172,7 +148,7 @@ func compile(p spec.Pipeline, o Options) (*Plan, spec.Errors) {
 		plan.operateDerived(compilers)
 		plan.addRests(compilers)
 		plan.addStarts(compilers)
-		plan.parts.LeadIn = Open(plan).leadIn()
+		plan.LeadIn = plan.leadIn()
 		for _, d := range compilers {
 			d.instantiateUnused()
 			errs = append(errs, plan.checkTextFields(d.Source, slices.Concat(d.needs, d.listedFields()))...)

@@ -31,7 +31,7 @@ func (p *Plan) advisePrices(e *expression.Error) string {
 }
 
 func (p *Plan) isDatedColumn(name string) bool {
-	return slices.ContainsFunc(p.parts.Sources, func(s *Source) bool {
+	return slices.ContainsFunc(p.Sources, func(s *Source) bool {
 		return slices.ContainsFunc(s.columnsBehind(name), func(column string) bool {
 			l, _ := s.lookupOf(column)
 			return l.Spec.Since != ""
@@ -41,7 +41,7 @@ func (p *Plan) isDatedColumn(name string) bool {
 
 // PriceWarnings returns the warnings about dated tables that distort the results of counters. They follow from the plan.
 func PriceWarnings(plan *Plan) (warnings []finding.Finding) {
-	for _, source := range Open(plan).Sources {
+	for _, source := range plan.Sources {
 		for _, l := range source.Lookups {
 			if l.Mispricing != "" {
 				f := finding.New(finding.TableShiftsSeries, "%s. %s.", l.Mispricing, PriceAdvice)
@@ -68,7 +68,7 @@ func (d *sourceCompiler) findMispricing(l *Lookup) string {
 		return "A dated row of the lookup table " + l.Spec.Name + " can change a value inside increase, rate or delta. The whole " +
 			"reading of a series then jumps, and the jump counts as growth or as a reset. If the column is a factor that " +
 			"rarely changes, put it into group_by, and apply it to the result of the function instead"
-	case !Open(d.plan).TakesDifferences() || !l.changesWithin(Open(d.plan).mispricedPeriod()):
+	case !d.plan.TakesDifferences() || !l.changesWithin(d.plan.mispricedPeriod()):
 	case l.InGroups && (len(l.Spec.Key) == 0 || d.combinesWithCounter(l)):
 		return "The groups come from the lookup table " + l.Spec.Name + ", whose rows change within a window. The growth " +
 			"between two readings goes to the group of the later reading, so each period would get the next period's row"
@@ -81,7 +81,7 @@ func (d *sourceCompiler) findMispricing(l *Lookup) string {
 
 // mispricedPeriod returns the longest time between two prices that is taken for a change within a window, in ns. Prices
 // that last for a whole window usually change at its boundaries, unless an offset has moved these.
-func (p Opened) mispricedPeriod() int64 {
+func (p *Plan) mispricedPeriod() int64 {
 	if p.Spec.Window.Offset != 0 {
 		return p.longestWindow()
 	}
@@ -89,7 +89,7 @@ func (p Opened) mispricedPeriod() int64 {
 }
 
 // longestWindow returns about how long the longest window size is, in ns.
-func (p Opened) longestWindow() (longest int64) {
+func (p *Plan) longestWindow() (longest int64) {
 	for _, size := range p.Spec.Sizes() {
 		longest = max(longest, windowsOf(size.Window).MaxSpan())
 	}
@@ -111,12 +111,11 @@ func (l *Lookup) changesWithin(duration int64) bool {
 
 // combinesWithCounter reports whether an aggregate has both a function of differences, and a call that depends on a lookup.
 func (d *sourceCompiler) combinesWithCounter(l *Lookup) bool {
-	parts := &d.plan.parts
-	return slices.ContainsFunc(parts.Aggregates, func(a aggregate) bool {
+	return slices.ContainsFunc(d.plan.Aggregates, func(a aggregate) bool {
 		var hasCounter, hasTable bool
 		for _, call := range a.calls {
-			if input := parts.Calls[call].Input; input >= 0 {
-				hasCounter = hasCounter || slices.ContainsFunc(parts.Inputs[input].Kinds, stream.IsDifference)
+			if input := d.plan.Calls[call].Input; input >= 0 {
+				hasCounter = hasCounter || slices.ContainsFunc(d.plan.Inputs[input].Kinds, stream.IsDifference)
 				hasTable = hasTable || d.inputDependsOn(input, l)
 			}
 		}

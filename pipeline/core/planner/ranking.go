@@ -16,7 +16,7 @@ import (
 const PerSetting = "top.per"
 
 // RankField returns the name under which results have their rank, or "" if they have none.
-func (p Opened) RankField() string {
+func (p *Plan) RankField() string {
 	if p.Spec.Top == nil {
 		return ""
 	}
@@ -24,7 +24,7 @@ func (p Opened) RankField() string {
 }
 
 // BreaksTies reports whether top orders results with the same value by their groups.
-func (p Opened) BreaksTies() bool { return p.Spec.Top != nil && p.Spec.Top.Ties == spec.TiesBreak }
+func (p *Plan) BreaksTies() bool { return p.Spec.Top != nil && p.Spec.Top.Ties == spec.TiesBreak }
 
 // rankAggregate describes the rank for an Output. The plan must have one.
 func (p *Plan) rankAggregate() stream.Aggregate {
@@ -40,13 +40,13 @@ func (p *Plan) compilePer() (errs spec.Errors) {
 			continue
 		}
 		read.Name = name
-		p.parts.TopPer = append(p.parts.TopPer, read)
+		p.TopPer = append(p.TopPer, read)
 	}
 
 	// The fields of window.keep come first, and are the same in all results of a span.
-	for i := range p.parts.Groups {
+	for i := range p.Groups {
 		isWhole := func(read ResultRead) bool { return read.Index == len(p.kept())+i && read.Entry == "" }
-		if !slices.ContainsFunc(p.parts.TopPer, isWhole) {
+		if !slices.ContainsFunc(p.TopPer, isWhole) {
 			return errs
 		}
 	}
@@ -58,7 +58,7 @@ func (p *Plan) compilePer() (errs spec.Errors) {
 // of an object, as tags.* or as tags.
 func (p *Plan) findGroup(name string) (ResultRead, bool) {
 	written := p.Spec.Keys()
-	for i, g := range Open(p).ResultGroups() {
+	for i, g := range p.ResultGroups() {
 		if name == g.Name || name == written[i] || name+stream.AllEntries == written[i] {
 			return ResultRead{Part: PartGroup, Index: i}, true
 		}
@@ -90,13 +90,13 @@ func (p *Plan) notAGroup(name string) string {
 // checkRank finds another field of the results that has the name of the rank. The operations of fields that the spec
 // does not list are found once these fields are known (see checkNames).
 func (p *Plan) checkRank() spec.Errors {
-	name := Open(p).RankField()
+	name := p.RankField()
 	if name == "" {
 		return nil
 	}
 	other, isTaken := p.takenBesideRank()[name]
 	fields, _ := p.fieldsInSpec()
-	if place, found := Open(p).FindOperation(name, fields); found {
+	if place, found := p.FindOperation(name, fields); found {
 		other = p.Operations[place.Operation].Name + " of " + fields[place.Source][place.Field].Path
 		isTaken = true
 	}
@@ -109,7 +109,7 @@ func (p *Plan) checkRank() spec.Errors {
 
 // SlicesKeepRankings reports whether the hashes in where follow from the groups in top.per. All results that compete
 // with each other are then in the same slice (slices.go).
-func (p Opened) SlicesKeepRankings() bool {
+func (p *Plan) SlicesKeepRankings() bool {
 	var groups []string
 	for _, read := range p.TopPer {
 		name := p.Spec.Keys()[read.Index]

@@ -16,7 +16,7 @@ const maxReach = 64
 // list it, and whether an object there may hold such numbers. inner is true for a path into
 // objects, and false for a key of the record, which may have dots.
 func (p *Plan) Opens(source int, at string, inner bool) (number, inside bool) {
-	s := p.parts.Sources[source]
+	s := p.Sources[source]
 	if _, derived := s.find(at); len(p.Operations) == 0 || derived || !stream.InValue(at) {
 		return false, false
 	}

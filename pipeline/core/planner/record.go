@@ -16,7 +16,7 @@ import (
 type sourceCompiler struct {
 	*Source
 	plan *Plan
-	args []*parsed   // by parts.Inputs; nil for a column
+	args []*parsed   // by Plan.Inputs; nil for a column
 	errs spec.Errors // of derived fields and lookup tables that cannot be read as their uses need
 }
 

@@ -9,7 +9,7 @@ import (
 // This file tells whether a plan can read a topic that has several versions of each record.
 
 // CountingFunctions returns the sorted names of the plan's functions in which every record has weight, such as sum.
-func (p Opened) CountingFunctions() []string {
+func (p *Plan) CountingFunctions() []string {
 	names := slices.Clone(p.Spec.Operations)
 	for _, c := range p.Calls {
 		if !c.presence {

@@ -18,12 +18,12 @@ func tellsApart(kinds []functions.Kind) bool {
 
 // addRests adds the rests of the plan's own inputs. Only a field has rests.
 func (p *Plan) addRests(compilers []*sourceCompiler) {
-	for i, in := range p.parts.Inputs {
+	for i, in := range p.Inputs {
 		if in.Text || !tellsApart(in.Kinds) && !in.ranks {
 			continue
 		}
-		p.parts.Inputs[i].rests = len(p.parts.Inputs)
-		p.parts.Inputs = append(p.parts.Inputs, input{isRest: true})
+		p.Inputs[i].rests = len(p.Inputs)
+		p.Inputs = append(p.Inputs, input{isRest: true})
 		for _, d := range compilers {
 			d.args = append(d.args, nil)
 			of := d.Inputs[i]
@@ -33,13 +33,13 @@ func (p *Plan) addRests(compilers []*sourceCompiler) {
 }
 
 // HasRests reports whether inputs can have rests.
-func (p Opened) HasRests() bool {
+func (p *Plan) HasRests() bool {
 	return tellsApart(p.Kinds) || slices.ContainsFunc(p.Inputs, func(in input) bool { return in.rests > 0 })
 }
 
 // Rests is the input that holds the rests of an input, or 0 if there is none. A field that joined
 // has its rests right after it.
-func (p Opened) Rests(input int) int {
+func (p *Plan) Rests(input int) int {
 	switch fixed := len(p.Inputs); {
 	case input < fixed:
 		return p.Inputs[input].rests
@@ -50,7 +50,7 @@ func (p Opened) Rests(input int) int {
 }
 
 // KindsOf are the accumulators of an input: of the plan, or of a field that joined.
-func (p Opened) KindsOf(input int) []functions.Kind {
+func (p *Plan) KindsOf(input int) []functions.Kind {
 	switch fixed := len(p.Inputs); {
 	case input < fixed:
 		return p.Inputs[input].Kinds

@@ -40,7 +40,7 @@ const allTags = "tags"
 
 // ResultFields returns the fields of a topic that the plan writes, or those of all its sinks if topic is empty. inputs
 // returns the fields that the records of a source can have, or nil if that is not known.
-func (p Opened) ResultFields(topic string, inputs func(source int) []string) ResultFields {
+func (p *Plan) ResultFields(topic string, inputs func(source int) []string) ResultFields {
 	r := ResultFields{Names: slices.Clone(reserved)}
 	isLine := WritesLines(p)
 	if isLine {
@@ -86,16 +86,16 @@ func (p Opened) ResultFields(topic string, inputs func(source int) []string) Res
 }
 
 // mayFeed reports whether the results of a source can go to a topic.
-func (p Opened) mayFeed(source int, topic string) bool {
+func (p *Plan) mayFeed(source int, topic string) bool {
 	s := p.Sources[source]
 	feeds := func(name string) bool { return stream.IsGlob(name) || slices.Contains(p.Outputs(name), topic) }
 	return s.regex != nil || slices.ContainsFunc(s.Spec.Topics, feeds)
 }
 
 // arrayResults returns the names and patterns of the results of the arrays that a source aggregates in the way e.
-func (p Opened) arrayResults(source int, e stream.Elementwise) (names []string) {
+func (p *Plan) arrayResults(source int, e stream.Elementwise) (names []string) {
 	s := p.Sources[source]
-	fields := slices.DeleteFunc(ListedArrays(p.Plan, source), func(f stream.Field) bool { return f.Elements != e })
+	fields := slices.DeleteFunc(ListedArrays(p, source), func(f stream.Field) bool { return f.Elements != e })
 	for _, path := range sortedKeys(s.Spec.Map) { // The results of a renamed array do not look like the glob that takes it.
 		if f := s.arrayField(stream.Field{}, path, e); p.mayTakeArray(s, f) {
 			fields = append(fields, f)
@@ -116,13 +116,13 @@ func (p Opened) arrayResults(source int, e stream.Elementwise) (names []string) 
 }
 
 // isArrayResult reports whether a name can be that of a result of [:], or of one of its elements.
-func (p Opened) isArrayResult(name string) bool {
+func (p *Plan) isArrayResult(name string) bool {
 	array, _, _ := strings.Cut(name, "[")
 	return MatchArrayResults(p)(array)
 }
 
 // MatchArrayResults returns a function that reports whether a name can be that of a result of [:].
-func MatchArrayResults(p Opened) func(name string) bool {
+func MatchArrayResults(p *Plan) func(name string) bool {
 	var patterns []string
 	for source := range p.Sources {
 		patterns = append(patterns, p.arrayResults(source, stream.EachElement)...)
@@ -135,7 +135,7 @@ func MatchArrayResults(p Opened) func(name string) bool {
 // like that of a whole result of [:]. Unlike in MatchArrayResults, the spec need not select the array any more.
 func ResultOperation(p *Plan, name string) (op string, isArray bool) {
 	split := func(name string) (string, bool) {
-		op, field := Open(p).Naming.Split(name, p.Spec.Operations)
+		op, field := p.Naming.Split(name, p.Spec.Operations)
 		_, isArray := arrayfield.CutName(field)
 		return op, isArray
 	}
@@ -148,7 +148,7 @@ func ResultOperation(p *Plan, name string) (op string, isArray bool) {
 }
 
 // operationResults returns ResultFields.Operations for the single values of one source. inputs is nil unless its fields are known.
-func (p Opened) operationResults(source int, inputs []string) (names []string) {
+func (p *Plan) operationResults(source int, inputs []string) (names []string) {
 	s := p.Sources[source]
 	var numbers []stream.Field
 	for _, path := range inputs {
@@ -195,7 +195,7 @@ func (s *Source) globs() (globs []string) {
 
 // resultPatterns returns the patterns of the names that an operation has for the fields of a glob. They keep only what
 // the glob has before its first wildcard and after its last.
-func (p Opened) resultPatterns(op, glob string) []string {
+func (p *Plan) resultPatterns(op, glob string) []string {
 	// The dots beside ** are not in every path that it matches.
 	begin := strings.TrimSuffix(glob[:strings.IndexAny(glob, stream.GlobCharacters)], ".")
 	end := strings.TrimPrefix(glob[strings.LastIndexAny(glob, `*?]\`)+1:], ".")

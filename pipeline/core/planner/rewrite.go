@@ -48,7 +48,7 @@ func (p *Plan) forgottenQuotes(s *Source, n fieldReference) advice.Advice {
 		endsInWord := isComparison && path == n.at && isName(sides[1]) && sides[1].Offset() == n.offset
 		return endsInWord && slices.ContainsFunc(PartsOf(sides[0]), isName)
 	}
-	if !identifier.MatchString(n.name) || !Open(p).hasPart(s, comparesWithWord) {
+	if !identifier.MatchString(n.name) || !p.hasPart(s, comparesWithWord) {
 		return advice.Advice{}
 	}
 	return p.inPlaceOf(s, n, strconv.Quote(n.name))

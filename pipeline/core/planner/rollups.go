@@ -18,24 +18,24 @@ func (p *Plan) compileRollups(o Options) error {
 		if err != nil {
 			return err
 		}
-		rollup.parts.shortest, p.parts.Rollups = p.parts.Windows, append(p.parts.Rollups, rollup)
+		rollup.shortest, p.Rollups = p.Windows, append(p.Rollups, rollup)
 		// Sizes differ only in their window and their sink, so they have the same instances in the same order.
-		for i, source := range rollup.parts.Sources {
-			source.precomputed = p.parts.Sources[i].precomputed
+		for i, source := range rollup.Sources {
+			source.precomputed = p.Sources[i].precomputed
 		}
 	}
 	for _, size := range p.Sizes() {
-		size.parts.MaxOffsets /= len(sizes) // an offset holds the checkpoints of all
+		size.MaxOffsets /= len(sizes) // an offset holds the checkpoints of all
 	}
 	return nil
 }
 
 // Sizes returns a plan for each window size: the plan itself, and then those of its rollups.
-func (p *Plan) Sizes() []*Plan { return append([]*Plan{p}, p.parts.Rollups...) }
+func (p *Plan) Sizes() []*Plan { return append([]*Plan{p}, p.Rollups...) }
 
 // SizeOf returns the one of Sizes that writes a sink. That is the plan itself unless a rollup does.
 func (p *Plan) SizeOf(sink string) *Plan {
-	for _, rollup := range slices.Backward(p.parts.Rollups) {
+	for _, rollup := range slices.Backward(p.Rollups) {
 		if rollup.Writes(sink) {
 			return rollup
 		}
@@ -44,12 +44,12 @@ func (p *Plan) SizeOf(sink string) *Plan {
 }
 
 // Alone returns the plans that have one of the window sizes each, and no rollups.
-func (p Opened) Alone() []*Plan {
+func (p *Plan) Alone() []*Plan {
 	if len(p.Rollups) == 0 {
-		return []*Plan{p.Plan}
+		return []*Plan{p}
 	}
-	first := *p.Plan
-	first.Spec.Rollups, first.parts.Rollups = nil, nil
+	first := *p
+	first.Spec.Rollups, first.Rollups = nil, nil
 	return append([]*Plan{&first}, p.Rollups...)
 }
 
@@ -62,15 +62,15 @@ func (p *Plan) Sinks(topic string) (sinks []string) {
 }
 
 // With returns a copy of the plan in which change has changed each size.
-func (p Opened) With(change func(Opened)) *Plan {
-	copied := *p.Plan
-	copied.parts.Rollups = slices.Clone(p.Rollups)
+func (p *Plan) With(change func(*Plan)) *Plan {
+	copied := *p
+	copied.Rollups = slices.Clone(p.Rollups)
 	for i, rollup := range p.Rollups {
-		copied.parts.Rollups[i] = Open(rollup).With(change)
+		copied.Rollups[i] = rollup.With(change)
 	}
-	change(Open(&copied))
+	change(&copied)
 	return &copied
 }
 
 // Version is what members of a group compare. Unlike the fingerprint, it tells rollups apart.
-func (p Opened) Version() checkpoint.Fingerprint { return p.Fingerprint.WithRollups(p.Spec) }
+func (p *Plan) Version() checkpoint.Fingerprint { return p.Fingerprint.WithRollups(p.Spec) }

@@ -172,18 +172,18 @@ func (s *Source) Untested() []stream.Column {
 }
 
 // FollowsSamples reports whether a function of the spec needs an input's last sample from before the window.
-func (p Opened) FollowsSamples(input int) bool {
+func (p *Plan) FollowsSamples(input int) bool {
 	isPresence := slices.ContainsFunc(p.Calls, func(c call) bool { return c.presence && c.Input == input })
 	return !isPresence && slices.ContainsFunc(p.KindsOf(input), functions.Kind.Carried)
 }
 
 // HoldsSamples reports whether a function such as integral holds each sample of an input until the next.
-func (p Opened) HoldsSamples(input int) bool {
+func (p *Plan) HoldsSamples(input int) bool {
 	return slices.ContainsFunc(p.KindsOf(input), func(k functions.Kind) bool { return k.Carried() && !stream.IsDifference(k) })
 }
 
 // NamesInInput returns the names that one of the plan's own inputs reads in a source, without those that come from tables.
-func (p Opened) NamesInInput(source *Source, input int) []string {
+func (p *Plan) NamesInInput(source *Source, input int) []string {
 	arg := source.Inputs[input]
 	if arg.Expr == nil {
 		return slices.DeleteFunc([]string{cmp.Or(arg.derived.name, source.ShownName(arg.field))}, source.mayBeCell)
@@ -197,7 +197,7 @@ func (p Opened) NamesInInput(source *Source, input int) []string {
 
 // GroupsAlone compiles a plan that reads only the event times and the groups of rows. It can tell whose a record is,
 // even if another of its fields is wrong.
-func (p Opened) GroupsAlone() (*Plan, error) {
+func (p *Plan) GroupsAlone() (*Plan, error) {
 	bare := p.Spec
 	bare.Operations = nil
 	bare.Aggregates = nil

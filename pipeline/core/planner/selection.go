@@ -11,7 +11,7 @@ type Selection struct {
 // Selection compares a source with some schemas. Of a source with fields, Left has only what its
 // globs reach, unless nothing is taken.
 func (p *Plan) Selection(source int, schemas ...Numbers) (sel Selection) {
-	c := Open(p).NewCoverage(source)
+	c := p.NewCoverage(source)
 	for _, schema := range schemas {
 		if s, ok := schema.(interface{ Leaves([]byte) []stream.Leaf }); ok {
 			c.Add(s.Leaves(nil), schema)
@@ -22,12 +22,12 @@ func (p *Plan) Selection(source int, schemas ...Numbers) (sel Selection) {
 			sel.Left = append(sel.Left, c.adviseSingly(c.noAdditions(), []*place{at}).fields...)
 		}
 	}
-	return Selection{Open(p).Taken(source, schemas...), once(sel.Left)}
+	return Selection{p.Taken(source, schemas...), once(sel.Left)}
 }
 
 // Taken returns the names of a source's derived fields that have operations, and the paths of those
 // of some schemas.
-func (p Opened) Taken(source int, schemas ...Numbers) (paths []string) {
+func (p *Plan) Taken(source int, schemas ...Numbers) (paths []string) {
 	for _, f := range p.Sources[source].fields {
 		paths = append(paths, f.Name)
 	}

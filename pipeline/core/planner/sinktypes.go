@@ -21,7 +21,7 @@ var keyTypes = map[spec.ValueType]stream.KeyType{
 
 // sinkTypes returns Output.Types.
 func (p *Plan) sinkTypes() map[string]stream.KeyType {
-	rank := Open(p).RankField()
+	rank := p.RankField()
 	if len(p.Spec.Sink.Types) == 0 && rank == "" {
 		return nil
 	}
@@ -36,7 +36,7 @@ func (p *Plan) sinkTypes() map[string]stream.KeyType {
 }
 
 // NamesOf returns the names and the sink.types of results that have the operations of some fields of each source.
-func (p Opened) NamesOf(fields [][]stream.Field) stream.Output {
+func (p *Plan) NamesOf(fields [][]stream.Field) stream.Output {
 	out, _ := p.Output(nil) // Without fields, no names can clash in a plan that has compiled.
 	for source := range fields {
 		out.Sources[source] = slices.Clone(fields[source])
@@ -52,7 +52,7 @@ func (p *Plan) checkTimestamps() (errs spec.Errors) {
 	if !p.Spec.Sink.Timestamps {
 		return nil
 	}
-	for _, g := range Open(p).ResultGroups() {
+	for _, g := range p.ResultGroups() {
 		if stream.IsBound(g.Name) {
 			errs = append(errs, p.Spec.Errorf("sink.timestamps", "adds the field %s, but the results already have a "+
 				"group of that name. Rename the group with map, or remove sink.timestamps", g.Name))
@@ -60,7 +60,7 @@ func (p *Plan) checkTimestamps() (errs spec.Errors) {
 	}
 	for i, a := range p.Spec.Aggregates {
 		// Load gives sessions these aggregates, and the timestamps are written in their place.
-		isOfSession := p.Spec.Window.Kind() == spec.KindSessions && SoleFunction(p.parts.Aggregates[i]) == a.Name
+		isOfSession := p.Spec.Window.Kind() == spec.KindSessions && SoleFunction(p.Aggregates[i]) == a.Name
 		if stream.IsBound(a.Name) && !isOfSession {
 			errs = append(errs, p.Spec.Errorf("aggregates."+a.Name, "this name is already used by sink.timestamps. "+
 				"Remove or rename the aggregate"))
@@ -72,7 +72,7 @@ func (p *Plan) checkTimestamps() (errs spec.Errors) {
 // checkSinkTypes finds the names in sink.types that cannot be given a type.
 func (p *Plan) checkSinkTypes() (errs spec.Errors) {
 	for _, name := range sortedKeys(p.Spec.Sink.Types) {
-		if wrong := Open(p).whyUntypable(name); wrong != "" {
+		if wrong := p.whyUntypable(name); wrong != "" {
 			errs = append(errs, p.Spec.Errorf("sink.types."+name, "%s", wrong))
 		}
 	}
@@ -80,7 +80,7 @@ func (p *Plan) checkSinkTypes() (errs spec.Errors) {
 }
 
 // whyUntypable returns what is wrong with a name in sink.types, or "".
-func (p Opened) whyUntypable(name string) string {
+func (p *Plan) whyUntypable(name string) string {
 	isTimestamp := p.Spec.Sink.Timestamps && stream.IsBound(name)
 	isStatus := p.Spec.Updates.Enabled() && name == stream.StatusField
 	if slices.Contains(reserved, name) || isTimestamp || isStatus {
@@ -118,7 +118,7 @@ func (p Opened) whyUntypable(name string) string {
 
 // otherTypedName says what to write instead of an unknown name. names are those of the groups and aggregates, and
 // operations is ResultFields.Operations.
-func (p Opened) otherTypedName(name string, names, operations []string) string {
+func (p *Plan) otherTypedName(name string, names, operations []string) string {
 	keys := p.Spec.Keys()
 	if groups := p.ResultGroups(); len(groups) == len(keys) && slices.Contains(keys, name) {
 		return " (did you mean " + groups[slices.Index(keys, name)].Name + "?)"

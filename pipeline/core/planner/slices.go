@@ -29,7 +29,7 @@ type Slicing struct {
 }
 
 // SlicingOf describes how a source selects its slice.
-func (p Opened) SlicingOf(source int) Slicing {
+func (p *Plan) SlicingOf(source int) Slicing {
 	w := p.slicerOf(p.Sources[source])
 	if w.found.Hashes {
 		w.found.Whole = w.wholeCall()
@@ -38,10 +38,10 @@ func (p Opened) SlicingOf(source int) Slicing {
 }
 
 // slicerOf returns a slicer that has visited the where of a source.
-func (p Opened) slicerOf(s *Source) *slicer { return p.slicerWithin(s, p.Spec.GroupBy) }
+func (p *Plan) slicerOf(s *Source) *slicer { return p.slicerWithin(s, p.Spec.GroupBy) }
 
 // slicerWithin is like slicerOf, but takes only some parts of group_by, or entries of them, to be the group.
-func (p Opened) slicerWithin(s *Source, groups []string) *slicer {
+func (p *Plan) slicerWithin(s *Source, groups []string) *slicer {
 	w := &slicer{plan: p, source: s, groups: groups, visited: map[string]bool{}, bases: map[string]groupBasis{}}
 	if s.where != nil {
 		w.visit(s.where.tree.Root(), false)
@@ -51,7 +51,7 @@ func (p Opened) slicerWithin(s *Source, groups []string) *slicer {
 
 // slicer walks through a where, and through the derived fields and lookups that it reads.
 type slicer struct {
-	plan   Opened
+	plan   *Plan
 	source *Source
 	groups []string // the names whose values a slice has to keep together
 	found  Slicing

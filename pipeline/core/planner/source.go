@@ -50,7 +50,7 @@ type Source struct {
 	Groups        []GroupColumn  // of group_by, then of series
 	Matches       []GroupColumn  // of the names of group_by that window.keep has too; they are not in Groups
 	Unique        Unique         // what identifies a row
-	Inputs        []Argument     // by parts.Inputs
+	Inputs        []Argument     // by Plan.Inputs
 	bare          map[string]int // inputs that are only a numeric field or a derived field, by path or name
 	Starts        *Starts        // nil: its counters do not say when they started
 	fields        []stream.Field // derived fields whose operations are computed

@@ -34,7 +34,7 @@ func (p *Plan) compileSpans(o Options) (errs spec.Errors) {
 		return plan
 	}
 	start, end := p.Spec.SpanReaders()
-	p.parts.Spans = &Spans{spans.Rules{Wait: int64(s.Wait), Overlap: s.Overlap}, s.Topic(), compile(start), compile(end), s.Scale == spec.ScaleTAI, nil}
+	p.Spans = &Spans{spans.Rules{Wait: int64(s.Wait), Overlap: s.Overlap}, s.Topic(), compile(start), compile(end), s.Scale == spec.ScaleTAI, nil}
 	if s.Start.Field == s.End.Field {
 		errs = append(errs, p.Spec.Errorf("window.end", "%s is also used as window.start, but the end must be a "+
 			"different field. If the records hold a duration, add it to the start, for example with %s", s.End.Field,
@@ -52,13 +52,13 @@ func (p *Plan) compileSpans(o Options) (errs spec.Errors) {
 // compileMatches takes the names that window.keep has too out of the groups. A span holds only the records that
 // have its value there, so its results have that value already.
 func (p *Plan) compileMatches(compilers []*sourceCompiler) {
-	s := p.parts.Spans
+	s := p.Spans
 	for i, name := range slices.Backward(p.Spec.GroupBy) {
 		if !p.isMatched(name) {
 			continue
 		}
 		s.Matched = append(s.Matched, slices.Index(p.Spec.Window.Spans.Keep, name))
-		p.parts.Groups, p.parts.Keys = slices.Delete(p.parts.Groups, i, i+1), p.parts.Keys-1
+		p.Groups, p.Keys = slices.Delete(p.Groups, i, i+1), p.Keys-1
 		for _, d := range compilers {
 			d.Matches = append(d.Matches, d.Groups[i])
 			d.Groups = slices.Delete(d.Groups, i, i+1)
@@ -68,12 +68,12 @@ func (p *Plan) compileMatches(compilers []*sourceCompiler) {
 
 // isMatched reports whether a name of group_by is in window.keep too.
 func (p *Plan) isMatched(name string) bool {
-	return p.parts.Spans != nil && slices.Contains(p.Spec.Window.Spans.Keep, name)
+	return p.Spans != nil && slices.Contains(p.Spec.Window.Spans.Keep, name)
 }
 
 // GroupByColumns returns a source's column for each name of Spec.GroupBy, in that order. Source.Groups has other
 // positions, because it lacks the columns that compileMatches has moved, and ends with those of series.
-func (p Opened) GroupByColumns(s *Source) []GroupColumn {
+func (p *Plan) GroupByColumns(s *Source) []GroupColumn {
 	columns := make([]GroupColumn, len(p.Spec.GroupBy))
 	matched := 0
 	for i, name := range p.Spec.GroupBy {
@@ -91,13 +91,13 @@ func (p Opened) GroupByColumns(s *Source) []GroupColumn {
 // and a topic of spans that the plan writes.
 func (p *Plan) checkKept() (errs spec.Errors) {
 	for i, kept := range p.kept() {
-		if slices.ContainsFunc(p.parts.Groups, func(g stream.GroupField) bool { return g.Name == kept.Name }) {
+		if slices.ContainsFunc(p.Groups, func(g stream.GroupField) bool { return g.Name == kept.Name }) {
 			errs = append(errs, p.Spec.Errorf(fmt.Sprintf("window.keep[%d]", i),
 				"a group_by field is also written as %s. Rename one of them with map, or give both the same name so "+
 					"that each window includes only the records with a matching value", kept.Name))
 		}
 	}
-	if s := p.parts.Spans; s != nil && p.Writes(s.Topic) {
+	if s := p.Spans; s != nil && p.Writes(s.Topic) {
 		errs = append(errs, p.Spec.Errorf("window.from", "%s is written by this pipeline, so it cannot declare the "+
 			"windows. Name the topic whose records give the start and end of each window", s.Topic))
 	}
@@ -106,28 +106,28 @@ func (p *Plan) checkKept() (errs spec.Errors) {
 
 // kept are the values that results have of their spans, before those of group_by.
 func (p *Plan) kept() []stream.GroupField {
-	if p.parts.Spans == nil {
+	if p.Spans == nil {
 		return nil
 	}
-	return p.parts.Spans.End.parts.Groups
+	return p.Spans.End.Groups
 }
 
 // Kept returns a copy of the fields that results have of their spans.
-func (p Opened) Kept() []stream.GroupField { return slices.Clone(p.kept()) }
+func (p *Plan) Kept() []stream.GroupField { return slices.Clone(p.kept()) }
 
 // ResultGroups are the values that tell the results of one window apart.
-func (p Opened) ResultGroups() []stream.GroupField { return slices.Concat(p.kept(), p.Groups) }
+func (p *Plan) ResultGroups() []stream.GroupField { return slices.Concat(p.kept(), p.Groups) }
 
 // Declares reports whether a topic declares the plan's windows.
-func (p Opened) Declares(topic string) bool { return p.Spans != nil && p.Spans.Topic == topic }
+func (p *Plan) Declares(topic string) bool { return p.Spans != nil && p.Spans.Topic == topic }
 
 // LookBack completes the positions that Locate gave, once the topic of spans is read to its end.
-func (p Opened) LookBack(positions []checkpoint.Position, ledger *spans.Ledger, o checkpoint.Origin, log checkpoint.Log) error {
+func (p *Plan) LookBack(positions []checkpoint.Position, ledger *spans.Ledger, o checkpoint.Origin, log checkpoint.Log) error {
 	return p.rules().LookBack(positions, ledger, o, log)
 }
 
-// Named are the topics that the plan names without a pattern: those of Exact, and that of window.from.
-func (p Opened) Named() []string {
+// NamedTopics are the topics that the plan names without a pattern: those of Exact, and that of window.from.
+func (p *Plan) NamedTopics() []string {
 	if p.Spans == nil {
 		return p.Exact()
 	}

@@ -9,11 +9,11 @@ import (
 )
 
 // matchedSpans returns a plan in which window.keep shares the first and the third name of group_by.
-func matchedSpans(t *testing.T, where, series string) planner.Opened {
+func matchedSpans(t *testing.T, where, series string) *planner.Plan {
 	t.Helper()
-	return planner.Open(testkit.Parsed(t, `pipelines: {p: {source: {topics: a, format: json, where: '`+where+`'},
+	return testkit.Parsed(t, `pipelines: {p: {source: {topics: a, format: json, where: '`+where+`'},
   group_by: [printer, tags.*, site], `+series+` aggregates: {used: increase(x)},
-  window: {from: jobs, start: began, end: ended, keep: [site, job, printer], wait: 1d}}}`))
+  window: {from: jobs, start: began, end: ended, keep: [site, job, printer], wait: 1d}}}`)
 }
 
 func TestKeyNamesOfMatchedSpans(t *testing.T) {

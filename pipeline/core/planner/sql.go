@@ -25,7 +25,7 @@ func (p *Plan) translateSQL(errs spec.Errors, o Options) spec.Errors {
 		if !slices.Contains(p.refused, e.at) {
 			continue
 		}
-		translated, ok := p.translate(e, texts, o)
+		translated, ok := p.translateExpression(e, texts, o)
 		if ok {
 			errs = slices.DeleteFunc(errs, func(old spec.Error) bool { return old.Path == translated.Path })
 			errs = append(errs, translated)
@@ -34,9 +34,9 @@ func (p *Plan) translateSQL(errs spec.Errors, o Options) spec.Errors {
 	return errs
 }
 
-// translate returns the error to show for an expression, if it has SQL. texts has what stands in for each refused
+// translateExpression returns the error to show for an expression, if it has SQL. texts has what stands in for each refused
 // expression, and gets the translation if that compiles.
-func (p *Plan) translate(e specExpression, texts map[string]string, o Options) (spec.Error, bool) {
+func (p *Plan) translateExpression(e specExpression, texts map[string]string, o Options) (spec.Error, bool) {
 	var results fromsql.Results
 	if e.overResults {
 		results = p.nameOfCall

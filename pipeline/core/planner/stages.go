@@ -13,13 +13,13 @@ const longestSilence = int64(100 * 365 * 24 * 3600e9)
 
 // LastEmptyEnd returns the end of the last window for which window.empty gives a result to a group that was last heard
 // of at an event time.
-func (p Opened) LastEmptyEnd(lastHeard int64) int64 {
+func (p *Plan) LastEmptyEnd(lastHeard int64) int64 {
 	return p.EndOfLastStartedBefore(lastHeard + min(p.MaxGap, longestSilence))
 }
 
 // CheckpointsOf returns a function that finds the checkpoint of one of the plan's Sizes in a commit. Its second result
 // is false if the commit has no checkpoint with the same windows.
-func (p Opened) CheckpointsOf(size *Plan) func(checkpoint.Committed) (checkpoint.Checkpoint, bool) {
+func (p *Plan) CheckpointsOf(size *Plan) func(checkpoint.Committed) (checkpoint.Checkpoint, bool) {
 	rules := p.sizeRules()
 	index := slices.Index(p.Sizes(), size)
 	return func(c checkpoint.Committed) (checkpoint.Checkpoint, bool) { return rules.WithSameWindows(index, c) }

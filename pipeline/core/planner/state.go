@@ -32,16 +32,16 @@ func StateTopic(group string) string {
 }
 
 // UsesState reports whether the plan may write to its state topic.
-func (p Opened) UsesState() bool {
-	return slices.ContainsFunc(p.Sizes(), func(size *Plan) bool { return size.parts.Carries || size.parts.Snapshots.Enabled })
+func (p *Plan) UsesState() bool {
+	return slices.ContainsFunc(p.Sizes(), func(size *Plan) bool { return size.Carries || size.Snapshots.Enabled })
 }
 
 // Retention returns how long sources have to keep their records: for replay alone, and with snapshots, ns. It
 // does not allow for the default wait, which gives way to a retention below WaitRetention.
-func (p Opened) Retention() (replay, least int64) {
+func (p *Plan) Retention() (replay, least int64) {
 	for _, size := range p.Sizes() {
-		need := size.replayRetention(size.parts.LeastGrace)
-		if replay = max(replay, need); size.parts.Snapshots.Enabled {
+		need := size.replayRetention(size.LeastGrace)
+		if replay = max(replay, need); size.Snapshots.Enabled {
 			need = checkpoint.Minute
 		}
 		least = max(least, need)
@@ -73,16 +73,16 @@ const longWindow = 10 * checkpoint.Minute
 
 // compileSnapshots needs the inputs.
 func (p *Plan) compileSnapshots(o Options) {
-	p.parts.Snapshots = Snapshots{
-		Enabled: p.Spec.Window.Kind() == spec.KindClock && (int64(p.Spec.Window.Size) >= longWindow || o.snapshots),
+	p.Snapshots = Snapshots{
+		Enabled: p.Spec.Window.Kind() == spec.KindClock && (int64(p.Spec.Window.Size) >= longWindow || o.Snapshots),
 		First:   5_000_000, Next: 500_000, Gap: 10e9,
-		label: p.Fingerprint.SnapshotLabel(p.shape(p.parts.Inputs)),
+		label: p.Fingerprint.SnapshotLabel(p.shape(p.Inputs)),
 	}
 }
 
 // shape describes what group states hold. min_sample_size decides whether they keep their first values.
 func (p *Plan) shape(inputs []input) string {
-	shape := fmt.Sprintf("%d %d", p.Spec.StoredMinSample(), p.parts.Kinds)
+	shape := fmt.Sprintf("%d %d", p.Spec.StoredMinSample(), p.Kinds)
 	for _, in := range inputs {
 		shape += stabletext.Sprintf("\n%q %d %t %t %d", in.of, in.Kinds, in.Text, in.Mixed, in.rests)
 	}
@@ -90,19 +90,19 @@ func (p *Plan) shape(inputs []input) string {
 }
 
 // SnapshotLabel identifies the snapshots of a topic that this plan can continue from without their description.
-func (p Opened) SnapshotLabel(topic string) uint64 {
+func (p *Plan) SnapshotLabel(topic string) uint64 {
 	source, _ := p.SourceOf(topic)
 	return p.Snapshots.label + uint64(source)
 }
 
 // LabelUnder is the SnapshotLabel of a version that has another fingerprint, and the same accumulators.
-func (p Opened) LabelUnder(topic string, other checkpoint.Fingerprint) uint64 {
+func (p *Plan) LabelUnder(topic string, other checkpoint.Fingerprint) uint64 {
 	source, _ := p.SourceOf(topic)
 	return other.SnapshotLabel(p.shape(p.Inputs[:p.undescribedInputs()])) + uint64(source)
 }
 
 // LimitsReplay reports whether a restart is refused beyond max_replay. With snapshots, a long replay is the way
 // out when one is lost, so only a limit that the spec sets counts.
-func (p Opened) LimitsReplay() bool {
+func (p *Plan) LimitsReplay() bool {
 	return !p.Snapshots.Enabled || specfields.SetsMaxReplay(p.Spec)
 }

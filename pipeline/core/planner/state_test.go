@@ -3,7 +3,6 @@ package planner_test
 import (
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 )
 
@@ -15,7 +14,7 @@ func TestLimitsReplay(t *testing.T) {
 		"max_replay: 50000000\n    window: 1h": true,
 	} {
 		plan := testkit.Parsed(t, "pipelines:\n  p:\n    "+text+"\n    source: a\n    operations: [mean]\n")
-		if got := planner.Open(plan).LimitsReplay(); got != want {
+		if got := plan.LimitsReplay(); got != want {
 			t.Errorf("%q: got %t", text, got)
 		}
 	}

@@ -101,7 +101,7 @@ type storedLayout struct {
 
 // readLayout reads the first link of a source's snapshot. One without a description has the plan's own shape:
 // its label says so.
-func (p Opened) readLayout(source int, link []byte) (l storedLayout, err error) {
+func (p *Plan) readLayout(source int, link []byte) (l storedLayout, err error) {
 	layout, d, err := shape.Split(link)
 	if err != nil {
 		return l, err
@@ -142,14 +142,14 @@ func (p Opened) readLayout(source int, link []byte) (l storedLayout, err error) 
 		l.fields = append(l.fields, f)
 		isSelected := d.Selection == s.identity.Fields || s.mayTake(f.Path)
 		if f.Path == stream.CountField && !s.selects(f.Path) { // A name may clash under the same selection.
-			isSelected = TakesCount(p.Plan, s)
+			isSelected = TakesCount(p, s)
 		}
 		_, isDerived := s.find(f.Path)
 		switch {
 		case len(p.Operations) == 0 || !isSelected:
 		case f.Doc != placeOfQuoted:
 			l.taken = append(l.taken, s.rename(f))
-		case TakesQuoted(p.Plan, s) && !s.lists(f.Path) && !isDerived:
+		case TakesQuoted(p, s) && !s.lists(f.Path) && !isDerived:
 			l.quoted = append(l.quoted, f.Path)
 		}
 	}
@@ -157,11 +157,11 @@ func (p Opened) readLayout(source int, link []byte) (l storedLayout, err error) 
 }
 
 // Shape returns what the group states of a source hold.
-func (p Opened) Shape(source int) shape.Shape {
+func (p *Plan) Shape(source int) shape.Shape {
 	s := p.Sources[source]
 	own := shape.Shape{Kinds: p.Kinds, Rests: tellsApart(p.Kinds), Derived: len(s.fields), Selection: s.identity.Fields, MinSample: p.Spec.StoredMinSample()}
-	own.Wide = TakesQuoted(p.Plan, s) || TakesCount(p.Plan, s)
-	own.WithoutCount = own.Wide && !TakesCount(p.Plan, s)
+	own.Wide = TakesQuoted(p, s) || TakesCount(p, s)
+	own.WithoutCount = own.Wide && !TakesCount(p, s)
 	if p.Carries {
 		own.MaxGap = p.MaxGap
 	}
@@ -173,7 +173,7 @@ func (p Opened) Shape(source int) shape.Shape {
 
 // Translate matches the accumulators of a source's snapshot with those of this process. link is its first link,
 // and fields are those of the layout that has restored it, followed by its quoted ones.
-func (p Opened) Translate(source int, link []byte, fields []stream.Field) (*shape.Translation, error) {
+func (p *Plan) Translate(source int, link []byte, fields []stream.Field) (*shape.Translation, error) {
 	stored, err := p.readLayout(source, link)
 	if err != nil {
 		return nil, err
@@ -181,7 +181,7 @@ func (p Opened) Translate(source int, link []byte, fields []stream.Field) (*shap
 	return p.translate(source, stored, fields), nil
 }
 
-func (p Opened) translate(source int, stored storedLayout, fields []stream.Field) *shape.Translation {
+func (p *Plan) translate(source int, stored storedLayout, fields []stream.Field) *shape.Translation {
 	inputs := make(map[string]int, len(fields))
 	arrays := map[string]int{}
 	for _, f := range fields[min(len(p.Sources[source].fields), len(fields)):] {
@@ -213,7 +213,7 @@ func (p Opened) translate(source int, stored storedLayout, fields []stream.Field
 // Restore adds what another layout of the same source has stored, as far as this plan has a use for it. It returns
 // this layout's number for each input of that one, or -1.
 func (l *Layout) Restore(link []byte) (inputs []int, err error) {
-	plan := Open(l.plan)
+	plan := l.plan
 	stored, err := plan.readLayout(l.index, link)
 	if err != nil {
 		return nil, err

@@ -86,7 +86,7 @@ func (s *Source) TableMarks(through int64) (marks []checkpoint.TableMark) {
 	return marks
 }
 
-func (p Opened) tableMarksOf(topic string, through int64) []checkpoint.TableMark {
+func (p *Plan) tableMarksOf(topic string, through int64) []checkpoint.TableMark {
 	if source, ok := p.SourceOf(topic); ok {
 		return p.Sources[source].TableMarks(through)
 	}
@@ -109,13 +109,13 @@ func (s *Source) TablesOf(marks []checkpoint.TableMark) (tables []UsedTable) {
 func (t UsedTable) IsDated() bool { return t.Spec.Since != "" }
 
 // DatedTablesPlaceRecords reports whether a table with since decides which records count, or in which group.
-func (p Opened) DatedTablesPlaceRecords() bool {
+func (p *Plan) DatedTablesPlaceRecords() bool {
 	places := func(t UsedTable) bool { return t.IsDated() && (t.InWhere || t.InGroups) }
 	return slices.ContainsFunc(p.Sources, func(s *Source) bool { return slices.ContainsFunc(s.UsedTables, places) })
 }
 
 // HasTableThatBeginsAfter reports whether all rows of some table with since take effect after an event time.
-func (p Opened) HasTableThatBeginsAfter(at int64) bool {
+func (p *Plan) HasTableThatBeginsAfter(at int64) bool {
 	beginsLater := func(t UsedTable) bool { return t.IsDated() && t.values.BeginsAfter(at) }
 	return slices.ContainsFunc(p.Sources, func(s *Source) bool { return slices.ContainsFunc(s.UsedTables, beginsLater) })
 }

@@ -26,14 +26,14 @@ func TestStoredTableMarks(t *testing.T) {
 		t.Fatal(err)
 	}
 	const june2025 = 1_750_000_000e9
-	marks := planner.Open(plan).Sources[0].TableMarks(june2025)
+	marks := plan.Sources[0].TableMarks(june2025)
 	const stored = "section 13: 88cbe9e0d039e8c12f8c8fa6"
 	if got := fmt.Sprintf("section %d: %x", checkpoint.SectionTables, checkpoint.TablesSection(marks)); got != stored {
 		t.Errorf("a commit stores %q, want %q", got, stored)
 	}
 
 	k := checkpoint.Checkpoint{Largest: 1_780_000_000e9, Closed: june2025}
-	checkpoint.SetTables(&k, planner.Open(plan).Sources[0].TableMarks)
+	checkpoint.SetTables(&k, plan.Sources[0].TableMarks)
 	const storedValues = "36addc352b257f72"
 	if got := fmt.Sprintf("%x", k.Sections[checkpoint.SectionValues]); got != storedValues {
 		t.Errorf("a commit stores the values %q, want %q", got, storedValues)
@@ -52,7 +52,7 @@ func TestAnotherSpellingIsNoEdit(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return planner.Open(plan).Sources[0].TableMarks(0)
+		return plan.Sources[0].TableMarks(0)
 	}
 	f := func(use func(*spec.Pipeline), old, next string, wantEdit bool) {
 		t.Helper()

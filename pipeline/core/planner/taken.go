@@ -20,7 +20,7 @@ import (
 // each item of the list. idle are globs without effect, beside items that take something or derived
 // fields that have operations.
 func (p *Plan) checkTaken(source int, schemas func(source int) []Schema) (errs, idle spec.Errors) {
-	s := p.parts.Sources[source]
+	s := p.Sources[source]
 	last, some := -1, len(s.fields) > 0
 	for _, sel := range slices.Concat(s.take, s.arrays) {
 		if s.derives(sel) {

@@ -51,7 +51,7 @@ func (s *Source) OnlyInWhere(path string) bool {
 
 // textParts returns the derived fields that take a part of the text of a record. It leaves out the event time, because a
 // record without that is a bad record.
-func (p Opened) textParts(s *Source) (parts []ReadField) {
+func (p *Plan) textParts(s *Source) (parts []ReadField) {
 	if s.Spec.Format != spec.FormatText {
 		return nil
 	}

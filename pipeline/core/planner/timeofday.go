@@ -12,7 +12,7 @@ import (
 
 // NeedsTimeOfDay reports whether the results can depend on the time of day of a source's records, in the zone of its
 // time field.
-func (p Opened) NeedsTimeOfDay(source int) bool {
+func (p *Plan) NeedsTimeOfDay(source int) bool {
 	s := p.Sources[source]
 	if s.Spec.Time == nil || len(s.views) > 0 || s.Spec.Unique != nil || p.has(usesTimes) {
 		return true

@@ -18,7 +18,7 @@ func TestCountingFunctions(t *testing.T) {
 		"operations: [sum, p99, max], aggregates: {a: sum(x) / count()}": {"count", "p99", "sum"},
 		"aggregates: {a: increase(x)}":                                   {"increase"},
 	} {
-		if got := opened(t, "source: in, window: 1h, "+settings).CountingFunctions(); !slices.Equal(got, want) {
+		if got := planOf(t, "source: in, window: 1h, "+settings).CountingFunctions(); !slices.Equal(got, want) {
 			t.Errorf("%s counts every record in %q, want %q", settings, got, want)
 		}
 	}

@@ -83,7 +83,7 @@ func SymbolOf(part expression.Part) string {
 }
 
 // EachPart calls visit for every part of every expression, with the path of the value in the spec that holds it.
-func (p Opened) EachPart(visit func(path string, part expression.Part)) {
+func (p *Plan) EachPart(visit func(path string, part expression.Part)) {
 	var all []parsed
 	for _, s := range p.Sources {
 		all = append(all, s.trees()...)
@@ -101,12 +101,12 @@ func (p Opened) EachPart(visit func(path string, part expression.Part)) {
 		}
 	}
 	if p.Spans != nil {
-		Open(p.Spans.End).EachPart(visit)
+		p.Spans.End.EachPart(visit)
 	}
 }
 
 // hasPart reports whether a source's derive or where, or an aggregate, has a part that matches.
-func (p Opened) hasPart(s *Source, matches func(path string, part expression.Part) bool) bool {
+func (p *Plan) hasPart(s *Source, matches func(path string, part expression.Part) bool) bool {
 	return slices.ContainsFunc(append(s.trees(), p.aggregateTrees()...), func(e parsed) bool {
 		return slices.ContainsFunc(PartsOf(e.tree.Root()), func(part expression.Part) bool { return matches(e.at, part) })
 	})
@@ -126,7 +126,7 @@ func (s *Source) trees() (all []parsed) {
 }
 
 // aggregateTrees returns the aggregates and the arguments of their calls.
-func (p Opened) aggregateTrees() (all []parsed) {
+func (p *Plan) aggregateTrees() (all []parsed) {
 	for _, a := range p.Aggregates {
 		all = append(all, parsed{at: a.at, tree: a.tree})
 		for _, c := range a.written {

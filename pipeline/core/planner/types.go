@@ -55,11 +55,11 @@ type inputType struct {
 
 // aggregateOf describes aggregate i, with what the layouts say about it.
 func (p *Plan) aggregateOf(i int, layouts []*Layout) stream.Aggregate {
-	a, named := p.parts.Aggregates[i], p.Spec.Aggregates[i]
+	a, named := p.Aggregates[i], p.Spec.Aggregates[i]
 	out := stream.Aggregate{Name: named.Name, Text: named.Text, Strings: a.Type() == expression.Text}
-	out.List = Open(p).IsList(i)
+	out.List = p.IsList(i)
 	out.Numbers = !out.Strings && a.Type() != expression.Value
-	for _, s := range p.parts.Sources {
+	for _, s := range p.Sources {
 		for _, input := range a.chooses {
 			out.Strings = out.Strings || s.Inputs[input].columns != nil
 		}
@@ -74,7 +74,7 @@ func (p *Plan) aggregateOf(i int, layouts []*Layout) stream.Aggregate {
 }
 
 // Untyped lists the aggregates whose types the schema of the sink has to learn from results.
-func (p Opened) Untyped() (indexes []int) {
+func (p *Plan) Untyped() (indexes []int) {
 	for i, a := range p.Aggregates {
 		_, hasSinkType := p.Spec.Sink.Types[p.Spec.Aggregates[i].Name]
 		if a.Type() == expression.Value && p.Spec.Sink.NeedsRegistry() && !hasSinkType {

@@ -20,7 +20,7 @@ type Uncaught struct {
 }
 
 // UncaughtIn returns the conditions of a source that compare a name with nil in vain.
-func (p Opened) UncaughtIn(s *Source) (all []Uncaught) {
+func (p *Plan) UncaughtIn(s *Source) (all []Uncaught) {
 	if s.Where == nil {
 		return nil
 	}

@@ -14,7 +14,7 @@ import (
 // CheckDefaults finds the fields of a source that expressions and group_by read, and for which Avro's
 // own readers have a fallback in older records. Operations are left alone: a default is no measurement.
 // The error is spec.Errors.
-func (p Opened) CheckDefaults(source int, fallback func(path string) (expression string, ok bool)) error {
+func (p *Plan) CheckDefaults(source int, fallback func(path string) (expression string, ok bool)) error {
 	var errs spec.Errors
 	s := p.Sources[source]
 	for _, n := range s.unguarded() {

@@ -134,7 +134,7 @@ func (r *Deriver) FieldNames(row int) uint64 {
 }
 
 // UniqueOf returns the rules of a topic's unique. They are zero if it has none.
-func (p Opened) UniqueOf(topic string) unique.Rules {
+func (p *Plan) UniqueOf(topic string) unique.Rules {
 	if source, ok := p.SourceOf(topic); ok {
 		return p.Sources[source].Unique.Rules
 	}
@@ -142,7 +142,7 @@ func (p Opened) UniqueOf(topic string) unique.Rules {
 }
 
 // LongestWithin returns the longest unique.within of the plan's sources, ns; 0 if none has a unique.
-func (p Opened) LongestWithin() (within int64) {
+func (p *Plan) LongestWithin() (within int64) {
 	for _, s := range p.Sources {
 		within = max(within, s.Unique.Within)
 	}

@@ -51,7 +51,7 @@ type Unwritten struct {
 
 // Unwritten returns the places where the plan names a field that its inputs cannot have. Outside the sources, a name is
 // right if one source can have it.
-func (p Opened) Unwritten(in Inputs) (all []Unwritten) {
+func (p *Plan) Unwritten(in Inputs) (all []Unwritten) {
 	type place struct {
 		at     string
 		offset int
@@ -98,7 +98,7 @@ func (s *Source) listedFields() (listed []fieldReference) {
 }
 
 // inAnySource reports whether some source derives a name, or can have it as a field.
-func (p Opened) inAnySource(n fieldReference, in Inputs) bool {
+func (p *Plan) inAnySource(n fieldReference, in Inputs) bool {
 	for source, s := range p.Sources {
 		_, isDerived := s.find(n.name)
 		path := s.path(n.name)
@@ -110,7 +110,7 @@ func (p Opened) inAnySource(n fieldReference, in Inputs) bool {
 }
 
 // SumsFieldOf reports whether the plan adds up the values of a field that a source gets from some results.
-func (p Opened) SumsFieldOf(source int, results ResultFields) bool {
+func (p *Plan) SumsFieldOf(source int, results ResultFields) bool {
 	if slices.Contains(p.Spec.Operations, "sum") {
 		return true
 	}

@@ -30,7 +30,7 @@ func (p *Plan) WritesUpdates(topic string) bool {
 }
 
 // PartialEvery is the time between the partial results of a window, ns. It is 0 if windows of this size get none.
-func (p Opened) PartialEvery() int64 {
+func (p *Plan) PartialEvery() int64 {
 	if p.Spec.Window.Size <= p.Spec.Updates.Every {
 		return 0
 	}
@@ -38,19 +38,19 @@ func (p Opened) PartialEvery() int64 {
 }
 
 // Companion returns a plan of this window size whose sinks are the updates topics, so that they can be checked as such.
-func (p Opened) Companion() *Plan {
-	other := *p.Plan
+func (p *Plan) Companion() *Plan {
+	other := *p
 	other.Spec.Sink.Topic, other.Spec.Updates = p.Spec.Updates.TopicOf(p.Spec.Sink.Topic), spec.Updates{}
 	return &other
 }
 
 // Encoding is a hash of all that changes the record of a result beside its names and values.
-func (p Opened) Encoding() uint32 {
+func (p *Plan) Encoding() uint32 {
 	return checkpoint.ResultVersion(checkpoint.Fingerprint{}, p.Spec.Sink)
 }
 
 // AllowsRevise reports whether updates.revise could be added to the spec.
-func (p Opened) AllowsRevise() bool {
+func (p *Plan) AllowsRevise() bool {
 	return p.Spec.Window.Kind() == spec.KindClock && !p.Carries && !p.LeavesOutResults()
 }
 
@@ -62,19 +62,19 @@ func (p *Plan) checkUpdates() spec.Errors {
 }
 
 // CanRevise reports whether the kind of windows and the results of the pipeline allow updates.revise.
-func (p Opened) CanRevise() bool {
+func (p *Plan) CanRevise() bool {
 	return p.Spec.Window.Kind() == spec.KindClock && p.Spec.Having == "" && p.Spec.Top == nil && !p.Carries
 }
 
 // checkRevise refuses to revise windows whose results depend on those before them.
 func (p *Plan) checkRevise() spec.Errors {
-	if p.Spec.Updates.Revise == 0 || !p.parts.Carries {
+	if p.Spec.Updates.Revise == 0 || !p.Carries {
 		return nil
 	}
 	return spec.Errors{p.Spec.Errorf("updates.revise", "cannot be used with %s, because a late record would also "+
 		"change later windows. Remove this setting, and use the backfill command with --overwrite to correct results "+
 		"after an outage",
-		cmp.Or(strings.Join(Open(p).CarriedFunctions(), " and "), "window.empty"))}
+		cmp.Or(strings.Join(p.CarriedFunctions(), " and "), "window.empty"))}
 }
 
 // checkUpdatesTopics finds updates topics that have another use in the pipeline.

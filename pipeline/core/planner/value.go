@@ -10,7 +10,7 @@ import (
 // Value is one operation of a field that had n values. first is the first of them, and NaN means
 // no value. Below min_sample_size, small_sample: first_value concerns kafka-aggregator's
 // operations alone, and small_sample: null all but counts and times.
-func (p Opened) Value(op int, n int64, first float64, a functions.Accumulator) float64 {
+func (p *Plan) Value(op int, n int64, first float64, a functions.Accumulator) float64 {
 	fn := &p.Operations[op]
 	switch null := p.Spec.SmallSample == spec.NullValue; {
 	case n == 0 || n >= int64(p.Spec.MinSample):
@@ -29,7 +29,7 @@ func (p Opened) Value(op int, n int64, first float64, a functions.Accumulator) f
 func (p *Plan) Empty() []float64 {
 	values := make([]float64, len(p.Operations))
 	for op, fn := range p.Operations {
-		values[op] = Open(p).Value(op, 0, 0, functions.Make(fn.Kind, 1)[0])
+		values[op] = p.Value(op, 0, 0, functions.Make(fn.Kind, 1)[0])
 	}
 	return values
 }

@@ -5,26 +5,26 @@ import "github.com/aggrun/aggrun/pipeline/core/stream"
 // This file says what follows for a plan from the defaults of grace and idle, which together are the default wait.
 
 // HasDefaultWait reports whether the window size waits longer than it has to, because the spec leaves out grace or idle.
-func (p *parts) HasDefaultWait() bool { return p.Grace > p.LeastGrace || p.Idle > p.LeastIdle }
+func (p *Plan) HasDefaultWait() bool { return p.Grace > p.LeastGrace || p.Idle > p.LeastIdle }
 
 // WithLeastWait returns a copy of the plan whose windows wait only as long as they have to.
-func (p Opened) WithLeastWait() *Plan {
-	return p.With(func(size Opened) {
+func (p *Plan) WithLeastWait() *Plan {
+	return p.With(func(size *Plan) {
 		size.Grace = size.LeastGrace
 		size.Idle = size.LeastIdle
 	})
 }
 
 // WaitRetention returns the retention that sources need for the default wait of all window sizes, in ns.
-func (p Opened) WaitRetention() (longest int64) {
+func (p *Plan) WaitRetention() (longest int64) {
 	for _, size := range p.Sizes() {
-		longest = max(longest, Open(size).waitRetention())
+		longest = max(longest, size.waitRetention())
 	}
 	return longest
 }
 
 // waitRetention is WaitRetention for one size. It is 0 for a size with snapshots, whose windows outlast any retention.
-func (p Opened) waitRetention() int64 {
+func (p *Plan) waitRetention() int64 {
 	if !p.HasDefaultWait() || p.Snapshots.Enabled {
 		return 0
 	}

@@ -98,7 +98,7 @@ func (c *Coverage) arrayGlob(at *place) string {
 	if !ok || c.globTakes(at.leaf) || at.has(stream.LeafDecimal, stream.LeafMixed, stream.LeafQuoted, stream.LeafTime) {
 		return ""
 	}
-	return ArrayGlob(Open(c.plan), c.index, at.leaf)
+	return ArrayGlob(c.plan, c.index, at.leaf)
 }
 
 // arrayGlobs counts the places that each glob would take. It leaves out a glob if the results of one of its arrays
@@ -111,7 +111,7 @@ func (c *Coverage) arrayGlobs(places []*place) map[string]int {
 			_, ok := c.wholeArray(at)
 			name := c.source.result(array.Name())
 			if !ok || names[name] {
-				globs[ArrayGlob(Open(c.plan), c.index, at.leaf)] = -len(places)
+				globs[ArrayGlob(c.plan, c.index, at.leaf)] = -len(places)
 			}
 			names[name] = true
 			globs[c.arrayGlob(at)]++
@@ -123,7 +123,7 @@ func (c *Coverage) arrayGlobs(places []*place) map[string]int {
 
 // ArrayGlob returns a glob with [:] that takes the array of a leaf, or "" if the spec cannot have one. It is made from the
 // source's own glob for such a number, if there is one, so that it selects nothing which the user has left out.
-func ArrayGlob(p Opened, source int, l stream.Leaf) string {
+func ArrayGlob(p *Plan, source int, l stream.Leaf) string {
 	array, isFlat := FlatArray(l)
 	if !isFlat || p.seriesOperation() != "" || !stream.CanJoin(array.Name()) || p.Sources[source].readsOtherArray(l) {
 		return ""
@@ -155,7 +155,7 @@ func (s *Source) readsOtherArray(l stream.Leaf) bool {
 }
 
 // AdviseFields returns the advice to add some items to the fields of a source.
-func AdviseFields(p Opened, source int, items []string) advice.Advice {
+func AdviseFields(p *Plan, source int, items []string) advice.Advice {
 	return p.Spec.Advise(additions{source: p.Sources[source], fields: items}.edits()...)
 }
 

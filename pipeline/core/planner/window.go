@@ -31,6 +31,6 @@ func windowsOf(s spec.Window) stream.Windows {
 
 // WindowAfter returns the first window that ends after t. All are in ns since the epoch.
 func (p *Plan) WindowAfter(t int64) (start, end int64) {
-	w := p.parts.Windows
+	w := p.Windows
 	return w.EarliestOpenStart(t), w.FirstEnd(w.Pane(t))
 }

@@ -64,7 +64,7 @@ func TestCalendarWindows(t *testing.T) {
 }
 
 func TestWindowAfter(t *testing.T) {
-	p := &Plan{parts: parts{Windows: windowsOf(spec.Window{Size: 12, Advance: 4, Offset: 1})}}
+	p := &Plan{Windows: windowsOf(spec.Window{Size: 12, Advance: 4, Offset: 1})}
 	for at, want := range map[int64]int64{-4: -3, -3: 1, 0: 1, 1: 5} {
 		if start, end := p.WindowAfter(at); start != want-12 || end != want {
 			t.Errorf("after %d: from %d to %d, want the end %d", at, start, end, want)

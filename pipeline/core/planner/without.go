@@ -19,7 +19,7 @@ func (p *Plan) compileWithout(compilers []*sourceCompiler) (errs spec.Errors) {
 		}
 	}
 	// window.empty counts too, so that the keys of a carry stay the same when a function of series comes or goes.
-	if len(Open(p).CarriedFunctions()) == 0 && (!p.Spec.Window.Empty || p.Spec.Window.Kind() != spec.KindClock) {
+	if len(p.CarriedFunctions()) == 0 && (!p.Spec.Window.Empty || p.Spec.Window.Kind() != spec.KindClock) {
 		return nil
 	}
 	for _, written := range p.seriesWithout() {
@@ -63,6 +63,6 @@ func (s *Source) pathsWithout() (paths []string) {
 }
 
 // Sums reports whether an operation or an aggregate adds up the values of all rows, whatever their series.
-func (p Opened) Sums() bool {
+func (p *Plan) Sums() bool {
 	return slices.Contains(p.Spec.Operations, "sum") || slices.ContainsFunc(p.Calls, func(c call) bool { return c.name == "sum" })
 }

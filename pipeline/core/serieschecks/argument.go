@@ -17,7 +17,7 @@ import (
 // argument is a counter or gauge of the spec, with what is known of it in all series.
 type argument struct {
 	planner.Followed
-	plan     planner.Opened
+	plan     *planner.Plan
 	checks   []*check        // that apply to it
 	reported *[]finding.Code // shared with the same argument in the other window sizes
 	young    int             // series whose baselines matter
@@ -36,7 +36,7 @@ type argument struct {
 }
 
 // newArgument returns an argument of a plan. For a rollup, inFirstSize is the same argument in the first window size.
-func newArgument(plan planner.Opened, f planner.Followed, inFirstSize *argument) *argument {
+func newArgument(plan *planner.Plan, f planner.Followed, inFirstSize *argument) *argument {
 	increase, _ := functions.Lookup("increase")
 	a := &argument{Followed: f, plan: plan, increase: increase.OfTotal, reported: new([]finding.Code)}
 	if inFirstSize != nil {

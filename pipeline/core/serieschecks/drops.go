@@ -87,7 +87,7 @@ func (d *drops) judge(t *track) *diagnosis {
 }
 
 // lackingNames returns what tells series apart in the formats of a pipeline, and is in neither group_by nor series.
-func lackingNames(p planner.Opened) (lacking []string) {
+func lackingNames(p *planner.Plan) (lacking []string) {
 	for _, s := range p.Spec.Sources {
 		for _, name := range s.Format.SeriesNames() {
 			if !slices.Contains(slices.Concat(p.Spec.GroupBy, p.KeyNames(), lacking), name) {

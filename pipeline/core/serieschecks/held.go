@@ -112,7 +112,7 @@ func (r *inRollup) judge(t *track) *diagnosis {
 	if len(t.plan.Rollups) == 0 {
 		return nil
 	}
-	now, longest := *r, planner.Open(t.plan.Rollups[len(t.plan.Rollups)-1])
+	now, longest := *r, t.plan.Rollups[len(t.plan.Rollups)-1]
 	if now.see(t, t.holding()); now.length <= t.plan.MaxGap || longest.MaxGap <= t.plan.MaxGap {
 		return nil
 	}

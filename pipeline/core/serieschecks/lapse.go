@@ -25,7 +25,7 @@ const yearsOfHolding = "3650d"
 // enough, because all series have the same cure.
 func (o *Observer) WantsLapses() bool { return o.wantsLapses }
 
-func lapsesByDefault(plan planner.Opened) bool {
+func lapsesByDefault(plan *planner.Plan) bool {
 	return plan.Spec.MaxGap == 0 && len(plan.HeldFunctions()) > 0
 }
 

@@ -35,7 +35,7 @@ const (
 
 // Observer watches the series of one worker in one window size. It has one owner.
 type Observer struct {
-	plan      planner.Opened
+	plan      *planner.Plan
 	firstSize *Observer               // has the findings of all sizes. It is the observer itself unless that is of a rollup.
 	arguments []*argument             // those of aggregates, and derived fields
 	fields    map[fieldID][]*argument // those of operations, as they are met
@@ -54,7 +54,7 @@ type Observer struct {
 type Mark uint16
 
 // NewObserver returns the observer of a plan, or nil if no function of the plan follows a series.
-func NewObserver(plan planner.Opened) *Observer {
+func NewObserver(plan *planner.Plan) *Observer {
 	if len(plan.CarriedFunctions()) == 0 {
 		return nil
 	}
@@ -67,14 +67,14 @@ func NewObserver(plan planner.Opened) *Observer {
 	return o
 }
 
-func newObserver(plan planner.Opened) *Observer {
+func newObserver(plan *planner.Plan) *Observer {
 	return &Observer{plan: plan, fields: map[fieldID][]*argument{}, keys: map[string]int{}, round: 1}
 }
 
 // ForRollup returns the observer of a rollup, or nil if o is. A rollup also takes samples that are late for the first
 // window size, so its results can be wrong on their own. Its observer reports only series that have had such a sample,
 // and adds its findings to those of o.
-func (o *Observer) ForRollup(plan planner.Opened) *Observer {
+func (o *Observer) ForRollup(plan *planner.Plan) *Observer {
 	if o == nil {
 		return nil
 	}

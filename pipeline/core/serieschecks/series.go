@@ -136,7 +136,7 @@ func (s *Series) release() {
 const longestName = 200
 
 // seriesName is like host="a", port=1. It is "" if all records are one series.
-func seriesName(plan planner.Opened, values []stream.GroupValue) string {
+func seriesName(plan *planner.Plan, values []stream.GroupValue) string {
 	var parts []string
 	names := plan.KeyNames()
 	for i, name := range names {

@@ -4,7 +4,6 @@ import (
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
 
@@ -22,7 +21,7 @@ func (s Standing) Overdue(now int64) bool {
 	if s.Slowest.CommittedThrough == stream.None {
 		return s.HoldsResults() || s.Slowest.Wait == NotStarted
 	}
-	due := stream.Plus(s.nextEnd(), s.Size().Grace, max(s.Size().Idle, planner.Open(s.Reader).LeastIdle))
+	due := stream.Plus(s.nextEnd(), s.Size().Grace, max(s.Size().Idle, s.Reader.LeastIdle))
 	if !s.HoldsResults() {
 		due = stream.Plus(due, s.Slowest.delay) // If no shard is further, its records are simply always this late.
 	}

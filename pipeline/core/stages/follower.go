@@ -240,7 +240,7 @@ func (r *reading) findStandings() {
 		} else {
 			// A single shard writes its results in order, so they are as safe to read as any ordered topic. But if a pattern
 			// shows no commits, they may all be hidden, and the fallback is then not what the user has chosen.
-			mayBeHidden := s.Fallback != Denied && planner.Open(link.Writer).HasPatterns()
+			mayBeHidden := s.Fallback != Denied && link.Writer.HasPatterns()
 			s.missesShards = link.Size().ByPartition() || mayBeHidden
 		}
 	}
@@ -258,7 +258,7 @@ func (r *reading) readShards(s *Standing) []*Shard {
 	checkpoints := r.checkpointsOf(s.Link)
 	used := r.usedPartitions(s.Link, checkpoints)
 	shards := r.shardsOf(s.Link, used, checkpoints)
-	if len(checkpoints) == 0 && planner.Open(s.Writer).HasPatterns() {
+	if len(checkpoints) == 0 && s.Writer.HasPatterns() {
 		shards[0].waitFor(NotStarted) // Only a commit can say whether the pattern matches topics that are hidden.
 	}
 	hidden := hiddenTopics(s.Link, shards, checkpoints)

@@ -78,7 +78,7 @@ func newChain(t *testing.T, sources ...string) *chain {
 
 // commit lets a stage commit its first hour for a topic.
 func (c *chain) commit(stage, topic string, history checkpoint.SinkHistory) {
-	plan := planner.Open(c.plans[stage])
+	plan := c.plans[stage]
 	k := checkpoint.Checkpoint{
 		Fingerprint: plan.Fingerprint, Settings: plan.Settings,
 		Largest: stream.None, Closed: int64(time.Hour), Skipped: stream.None, Forgotten: stream.None,

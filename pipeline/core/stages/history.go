@@ -93,7 +93,7 @@ func (r *reading) historyOf(link Link, shards []*Shard) *History {
 //
 // For tumbling windows, that is the time itself. With windows of an hour that advance by 10 minutes, those that end at 12:00
 // and at 12:10 have the event times 11:30 and 11:40, so the answer for 12:00 is 11:35.
-func ResultsAfter(size planner.Opened, windowEnd int64) int64 {
+func ResultsAfter(size *planner.Plan, windowEnd int64) int64 {
 	if size.Calendar != nil {
 		return windowEnd
 	}
@@ -130,7 +130,7 @@ func (h *History) Missing() warned.Ranges {
 // Say that a day in Dubai ends at 20:00 UTC, and that the first stage has UTC windows of 6 hours. The results for 18:00 to
 // 24:00 have the time 21:00, so they count in the next day, and nothing makes this day wait for them. It is written hours
 // before they could give it the warning windows-uncertain (results.go).
-func (h *History) StraddlerToCome(reader planner.Opened, boundary int64) warned.Range {
+func (h *History) StraddlerToCome(reader *planner.Plan, boundary int64) warned.Range {
 	if h.windows.Advance < h.windows.Size {
 		return warned.Range{}
 	}

@@ -59,7 +59,7 @@ func Followed(reader *planner.Plan, loaded []*planner.Plan) []Link {
 // Chained reports whether a pipeline reads the results of another loaded one, or another one reads its results.
 func Chained(p *planner.Plan, loaded []*planner.Plan) bool {
 	readsItsResults := func(reader *planner.Plan) bool {
-		return slices.ContainsFunc(reader.Exact(), planner.Open(p).WritesResults)
+		return slices.ContainsFunc(reader.Exact(), p.WritesResults)
 	}
 	return len(Links(p, loaded)) > 0 || slices.ContainsFunc(loaded, readsItsResults)
 }
@@ -69,7 +69,7 @@ func Chained(p *planner.Plan, loaded []*planner.Plan) bool {
 func Untiled(reader *planner.Plan, loaded []*planner.Plan) []string {
 	var topics []string
 	for _, link := range Links(reader, loaded) {
-		if !IsTumbling(link.Size().Plan) {
+		if !IsTumbling(link.Size()) {
 			topics = append(topics, link.Topic)
 		}
 	}
@@ -77,7 +77,7 @@ func Untiled(reader *planner.Plan, loaded []*planner.Plan) []string {
 }
 
 // Size returns the window size of the writer, possibly a rollup, whose results go to the topic.
-func (l Link) Size() planner.Opened { return planner.Open(l.Writer.SizeOf(l.Topic)) }
+func (l Link) Size() *planner.Plan { return l.Writer.SizeOf(l.Topic) }
 
 // findObstacle returns the obstacle of a link with a single writer. A mark promises that no later result has an event time
 // before the middle of the writer's next window, and each obstacle is a way in which that could be false or of no use.
@@ -101,7 +101,7 @@ func (l Link) findObstacle(loaded []*planner.Plan) Obstacle {
 func writersOf(topic string, loaded []*planner.Plan) []*planner.Plan {
 	var writers []*planner.Plan
 	for _, p := range loaded {
-		if planner.Open(p).WritesResults(topic) {
+		if p.WritesResults(topic) {
 			writers = append(writers, p)
 		}
 	}

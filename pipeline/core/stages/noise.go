@@ -1,9 +1,6 @@
 package stages
 
-import (
-	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/core/stream"
-)
+import "github.com/aggrun/aggrun/pipeline/core/stream"
 
 // This file recognizes a source partition of a first stage that gets nothing but noise: records that do not move its
 // event time, such as tombstones or those from a broken device. Its commits are always a little behind its end, so it
@@ -63,5 +60,5 @@ func (r *reading) onlyNoise(key noiseKey, committed, largestTime int64) (readAt 
 		n.target = r.Ends[key.id]
 		n.targetAt = present
 	}
-	return n.readAt, n.readAt.now-n.since > planner.Open(key.reader).LeastIdle
+	return n.readAt, n.readAt.now-n.since > key.reader.LeastIdle
 }

@@ -12,8 +12,7 @@ import (
 
 // IsTumbling reports whether the windows of a plan divide time among themselves.
 func IsTumbling(p *planner.Plan) bool {
-	windows := planner.Open(p)
-	return p.Spec.Window.Kind() == spec.KindClock && windows.Advance == windows.Size
+	return p.Spec.Window.Kind() == spec.KindClock && p.Advance == p.Size
 }
 
 // HasTimeField reports whether a reader takes the event time of the results in a topic from one of their fields, instead of
@@ -32,7 +31,7 @@ func ReadsPlainly(reader *planner.Plan, topic string) bool {
 // has to have a single window size. from is as in Straddles.
 func IsPlain(l Link, from int64) bool {
 	return ReadsPlainly(l.Reader, l.Topic) && IsTumbling(l.Writer) &&
-		!Straddles(planner.Open(l.Writer).Windows, planner.Open(l.Reader).Windows, from)
+		!Straddles(l.Writer.Windows, l.Reader.Windows, from)
 }
 
 // Straddles reports whether a boundary of the outer windows lies inside one of the inner windows, which are tumbling.

@@ -50,7 +50,7 @@ func Combine(inputs []Progress) Progress {
 }
 
 // ofResults converts committed-through times of a window size to the event times of its results.
-func (p Progress) ofResults(size planner.Opened) Progress {
+func (p Progress) ofResults(size *planner.Plan) Progress {
 	return Progress{
 		Reached: nextResultTime(size, p.Reached),
 		Limit:   nextResultTime(size, p.Limit),
@@ -60,7 +60,7 @@ func (p Progress) ofResults(size planner.Opened) Progress {
 
 // nextResultTime returns the event time of the first result that ends after a committed-through time. With windows of
 // an hour that advance by a minute, that is 29 minutes before it.
-func nextResultTime(size planner.Opened, committedThrough int64) int64 {
+func nextResultTime(size *planner.Plan, committedThrough int64) int64 {
 	if committedThrough == stream.None {
 		return stream.None
 	}

@@ -22,7 +22,7 @@ import (
 
 // Input is a source topic of a second stage, in one of its window sizes.
 type Input struct {
-	plan planner.Opened
+	plan *planner.Plan
 	// hasTimeField says that a result's event time comes from one of its fields, instead of being the middle of its window.
 	hasTimeField bool
 	// mustFit says that each result has to lie within one pane, a stretch of time that no boundary of a window divides.
@@ -30,8 +30,8 @@ type Input struct {
 }
 
 // NewInput returns the input that a topic is to a plan with one window size. untiled is the result of Untiled.
-func NewInput(plan planner.Opened, topic string, untiled []string) Input {
-	in := Input{plan: plan, hasTimeField: HasTimeField(plan.Plan, topic)}
+func NewInput(plan *planner.Plan, topic string, untiled []string) Input {
+	in := Input{plan: plan, hasTimeField: HasTimeField(plan, topic)}
 	in.mustFit = plan.Spec.Window.Kind() == spec.KindClock && !in.hasTimeField && !slices.Contains(untiled, topic)
 	return in
 }
@@ -91,7 +91,7 @@ func (in Input) straddles(run *stream.ResultRun) bool {
 // passesThrough reports whether a second stage only looks at the results of one window at a time, whose length is given. An
 // alert on hourly results does that with windows of a minute. Its windows say when it has looked, and not which records it
 // has counted, so they need not fit. A sum does claim to be that of its own window.
-func passesThrough(reader planner.Opened, length int64) bool {
+func passesThrough(reader *planner.Plan, length int64) bool {
 	return reader.MaxSpan() < length && !reader.Sums()
 }
 

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/core/warned"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
@@ -26,11 +25,11 @@ func TestWhichWindowsHaveToFit(t *testing.T) {
 		"a sum over shorter windows":      {time.Minute, "sum", stream.InputStraddles},
 		"an alert on each of the results": {time.Minute, "max", 0},
 	} {
-		reader := planner.Open(testkit.Compiled(t, func(p *spec.Pipeline) {
+		reader := testkit.Compiled(t, func(p *spec.Pipeline) {
 			p.Sources[0].Topics = []string{"hours"}
 			p.Window.Size = c.size
 			p.Operations = []string{c.operation}
-		}))
+		})
 		var got stream.Warnings
 		NewInput(reader, "hours", nil).Warnings(&stream.Batch{}, &run, func(r warned.Range) { got |= r.Warning })
 		if toCome := history.StraddlerToCome(reader, 2*hour).Warning; got != c.want || toCome != c.want {

@@ -54,7 +54,7 @@ func (s *Selection) addReaders(topic string, writer *planner.Plan) (isRead bool)
 		var sources []string
 		if reader != writer && reader.Matches(topic, s.loaded) {
 			sources = []string{topic}
-		} else if reader != writer && planner.Open(reader).Declares(topic) {
+		} else if reader != writer && reader.Declares(topic) {
 			sources = s.sourcesOf(reader)
 		}
 		for _, source := range sources {

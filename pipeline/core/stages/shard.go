@@ -110,7 +110,7 @@ type checkpoints map[stream.Partition]*checkpoint.Checkpoint
 // also must have arrived while a worker was running, since a backlog may well begin ten years ago.
 func (r *reading) checkpointsOf(link Link) checkpoints {
 	commits := r.Commits[link.Writer.Spec.Identity()]
-	checkpointOf := planner.Open(link.Writer).CheckpointsOf(link.Size().Plan)
+	checkpointOf := link.Writer.CheckpointsOf(link.Size())
 	all := checkpoints{}
 	newest := int64(0)
 	for _, id := range r.sources[link.Topic] {
@@ -187,15 +187,15 @@ func (r *reading) assess(s *Shard, link Link, usualDelay int64) Progress {
 	if hasEmptyWindows && size.LastEmptyEnd(s.largestTime) > s.writesAfter { // These need no replay, so add misses them.
 		s.waitFor(OpenWindow)
 	}
-	idle := planner.Open(link.Reader).LeastIdle // A stage that follows commits has no need for the default wait.
-	if idle == 0 && !r.bounded {                // With idle: off, no silence is long enough.
+	idle := link.Reader.LeastIdle // A stage that follows commits has no need for the default wait.
+	if idle == 0 && !r.bounded {  // With idle: off, no silence is long enough.
 		s.waitFor(NotSilent)
 	}
 
 	// The reader's grace has to cover the records that an idle shard gets late. But the event time of a result is the middle
 	// of its window, so a first stage of minutes that reaches 12:00 moves the reader's watermark to 12:00:30 at once, and a
 	// grace of 20 s would have no effect. So an idle shard holds back by up to half a window of that grace itself.
-	readerGrace := min(planner.Open(link.Reader).LeastGrace, size.MaxSpan()/2)
+	readerGrace := min(link.Reader.LeastGrace, size.MaxSpan()/2)
 	at := moment{now: r.Now, newest: r.newest}
 	if s.readAt != nil { // Of a shard that gets noise, it is only known that it had no good record until then.
 		at = *s.readAt

@@ -98,7 +98,7 @@ func (f *Follower) Topics() []string { return f.lastTopics }
 // the commits has every topic that existed when they were made. It is needed only if the marks move the watermark, which is
 // about once in each of the first stage's windows, or if a topic seems to be hidden.
 func (f *Follower) NeedsNewList(standings []Standing) bool {
-	if !slices.ContainsFunc(f.writers, func(p *planner.Plan) bool { return planner.Open(p).HasPatterns() }) {
+	if !slices.ContainsFunc(f.writers, func(p *planner.Plan) bool { return p.HasPatterns() }) {
 		return false
 	}
 	return slices.ContainsFunc(standings, func(s Standing) bool {

@@ -19,7 +19,7 @@ import (
 
 // aggregateValues evaluates the aggregates of one result after another. It is not safe for concurrent use.
 type aggregateValues struct {
-	plan planner.Opened
+	plan *planner.Plan
 	// callRow is the one row that the expressions read. The index of a call in the plan is also that of its column.
 	callRow expression.Input
 	// taggedBufs has, for each call, the memory for its value as a tagged one.
@@ -34,7 +34,7 @@ type aggregateValues struct {
 	jsonBuf  []byte
 }
 
-func newAggregateValues(plan planner.Opened) *aggregateValues {
+func newAggregateValues(plan *planner.Plan) *aggregateValues {
 	av := &aggregateValues{
 		plan:       plan,
 		callRow:    expression.Input{Rows: 1},

@@ -180,7 +180,7 @@ func (t *arrayTable) fold(a *arrayState) {
 }
 
 // newElementStates returns n empty states with the accumulators of the plan's operations.
-func newElementStates(plan planner.Opened, n int) []inputState {
+func newElementStates(plan *planner.Plan, n int) []inputState {
 	if n == 0 {
 		return nil
 	}

@@ -89,7 +89,7 @@ func drawWaves(r *rand.Rand, n int, second int64) (events []testkit.Event) {
 
 // closeAll returns the results of all windows. fields are those of the records, as testkit.BatchOf takes them.
 func (f *filled) closeAll(fields ...string) []stream.Result {
-	layout := testkit.BatchOf(f.states.plan.Plan, f.panes[0].ID, 0, nil, fields...).Fields
+	layout := testkit.BatchOf(f.states.plan, f.panes[0].ID, 0, nil, fields...).Fields
 	f.states.ResetResults()
 	f.states.Emit(f.panes, Emission{Fields: [][]stream.Field{layout}}, f.saved, math.MaxInt64/2, math.MaxInt)
 	f.states.Compute(len(f.states.Results()))
@@ -286,7 +286,7 @@ func TestMemoryOfArraysGrowsInProportion(t *testing.T) {
 		allocated := map[int]uint64{}
 		for _, length := range []int{1000, 10_000} {
 			f := newFilled(arrayPlan(t, nil), 1)
-			b := testkit.BatchOf(f.states.plan.Plan, f.panes[0].ID, 0, slices.Repeat([]testkit.Event{waveAt(0, noise(length)...)}, records), "v0", wave)
+			b := testkit.BatchOf(f.states.plan, f.panes[0].ID, 0, slices.Repeat([]testkit.Event{waveAt(0, noise(length)...)}, records), "v0", wave)
 			allocated[length] = allocatedBy(func() {
 				f.apply(t, 0, b)
 				f.closeAll("v0", wave)

@@ -15,7 +15,7 @@ import (
 
 // arrayTable has the arrays of all group states of a Store.
 type arrayTable struct {
-	plan planner.Opened
+	plan *planner.Plan
 	// keepsSamples is true if an operation is an exact quantile.
 	keepsSamples bool
 
@@ -34,7 +34,7 @@ type arrayTable struct {
 	folder elementFolder
 }
 
-func newArrayTable(plan planner.Opened) arrayTable {
+func newArrayTable(plan *planner.Plan) arrayTable {
 	return arrayTable{
 		plan:         plan,
 		keepsSamples: slices.Contains(plan.Kinds, functions.Samples),

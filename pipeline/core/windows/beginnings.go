@@ -55,7 +55,7 @@ type Doubt struct {
 }
 
 // NewBeginnings returns Beginnings without samples.
-func NewBeginnings(plan planner.Opened) *Beginnings {
+func NewBeginnings(plan *planner.Plan) *Beginnings {
 	return &Beginnings{
 		store:   NewStore(plan),
 		series:  map[string]map[string][]*trail{},

@@ -36,7 +36,7 @@ import (
 // emitter holds the results of a commit, and the memory in which they are computed. The next commit uses all of it
 // again.
 type emitter struct {
-	plan   planner.Opened
+	plan   *planner.Plan
 	tables *stateTables
 	// untyped is true if the schema of the sink has to learn the type of some aggregate from the results.
 	untyped bool
@@ -104,7 +104,7 @@ type resultOrigin struct {
 	rank rank
 }
 
-func newEmitter(plan planner.Opened, tables *stateTables) emitter {
+func newEmitter(plan *planner.Plan, tables *stateTables) emitter {
 	// These are two states with the accumulators of a field that has joined at run time. Such fields are numbered after
 	// the plan's own inputs, and the first of them stands in for all.
 	states := newInputStates(plan, len(plan.Inputs), len(plan.Inputs)+1, 2)

@@ -31,7 +31,7 @@ const maxFewRecords = 16
 //     be copied out of their batch.
 //   - An input has a value for each element of an array, and a kept record has one value for each input.
 //   - The plan has lists, which keep their values anyway, and count them against max_samples.
-func fewLimitOf(plan planner.Opened) int {
+func fewLimitOf(plan *planner.Plan) int {
 	for _, in := range plan.Inputs {
 		if in.Text || in.Spread || in.Limit > 0 {
 			return 0
@@ -50,7 +50,7 @@ var kindsWithoutTimes = []functions.Kind{
 
 // needsTimes reports whether the records that states keep as they are need their event times. Besides accumulators, two
 // things read them: a snapshot, and the choice of the earliest of several values that are fewer than min_sample_size.
-func needsTimes(plan planner.Opened) bool {
+func needsTimes(plan *planner.Plan) bool {
 	if plan.Snapshots.Enabled || plan.Spec.MinSample > 2 {
 		return true
 	}

@@ -31,7 +31,7 @@ const (
 )
 
 // hasQuantiles reports whether any operation or aggregate of a plan is an exact quantile.
-func hasQuantiles(plan planner.Opened) bool { return plan.ExactQuantiles() != "" }
+func hasQuantiles(plan *planner.Plan) bool { return plan.ExactQuantiles() != "" }
 
 // quantileLimitOf is fewLimitOf for a plan with exact quantiles. It is 0 in five more cases:
 //
@@ -40,7 +40,7 @@ func hasQuantiles(plan planner.Opened) bool { return plan.ExactQuantiles() != ""
 //   - Windows overlap, and each would add up the same records again.
 //   - The plan has counters, gauges or empty windows. Only their accumulators know what counts against max_samples.
 //   - The plan takes snapshots, whose format allows only maxFewRecords. Its windows are long, so they seldom close.
-func quantileLimitOf(plan planner.Opened) int {
+func quantileLimitOf(plan *planner.Plan) int {
 	samplesFields := slices.Contains(plan.Kinds, functions.Samples)
 	needsAccumulators := functions.NewFew(plan.Operations) == nil
 	overlaps := plan.Size > plan.Advance
@@ -113,7 +113,7 @@ func (s *Store) noteKept(gs *groupState, prog *program, added fewRecords) {
 }
 
 // mergeEach folds one input of each share's records separately, and merges the outcomes into a state of that input.
-func (m *mergedGroup) mergeEach(into *inputState, input int, plan planner.Opened, shares []share) {
+func (m *mergedGroup) mergeEach(into *inputState, input int, plan *planner.Plan, shares []share) {
 	scratch := &m.scratch[min(input, len(plan.Inputs))]
 	for i := range shares {
 		m.oneShare.load(m.tables.width(shares[i].state), shares[i:i+1])

@@ -282,7 +282,7 @@ func BenchmarkSeven(b *testing.B) {
 			}
 			batches = append(batches, testkit.BatchOf(plan, stream.Partition{}, 0, events, fields...))
 		}
-		for _, limit := range []int{0, fewLimitOf(planner.Open(plan))} {
+		for _, limit := range []int{0, fewLimitOf(plan)} {
 			b.Run(fmt.Sprintf("%+v/limit=%d", c, limit), func(b *testing.B) {
 				f := newFilled(plan, c.partitions)
 				f.states.fewLimit = limit

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 )
 
@@ -14,7 +13,7 @@ func BenchmarkFold(b *testing.B) {
 	for _, rows := range []int{2000, 100, 20} {
 		b.Run(fmt.Sprint(rows), func(b *testing.B) {
 			plan := testkit.Compiled(b, testkit.OfTopics(nil))
-			cs, batch := NewStore(planner.Open(plan)), &testkit.SteadyBatches(plan, "t0", 1, 2000, 0, 1000)[0]
+			cs, batch := NewStore(plan), &testkit.SteadyBatches(plan, "t0", 1, 2000, 0, 1000)[0]
 			cs.programs[0].evaluate(batch)
 			var groups []groupRows
 			list := make([]int32, len(batch.Offsets))

@@ -35,7 +35,7 @@ import (
 // a carry, and followGroup for each group of the window.
 type follower struct {
 	tables *stateTables
-	plan   planner.Opened
+	plan   *planner.Plan
 	// table is the carry of the shard.
 	table *carry.Table
 	// tracked lists the accumulators that functions of series read. Functions that read the same one, such as

@@ -63,7 +63,7 @@ func (g *gatheredRecords) load(width int, shares []share) {
 
 // fold folds the values that the records have for an input into its state. load must have been called first. Missing
 // values, which are NaN, are left out.
-func (g *gatheredRecords) fold(into *inputState, input int, plan planner.Opened) {
+func (g *gatheredRecords) fold(into *inputState, input int, plan *planner.Plan) {
 	// Rests, starts and second arguments have no accumulators. They are folded with the input that they belong to.
 	if len(into.accumulators) == 0 {
 		return

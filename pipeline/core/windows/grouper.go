@@ -56,7 +56,7 @@ const noGroup = -1
 // of each result of the group, and a broker refuses records that are too large.
 const maxGroupBytes = 16 << 10
 
-func newGrouper(plan planner.Opened, index *groupIndex) grouper {
+func newGrouper(plan *planner.Plan, index *groupIndex) grouper {
 	// A key of one value comes without its length, which counts too.
 	maxKeyLength := maxGroupBytes
 	if index.singleValue {

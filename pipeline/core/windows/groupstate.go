@@ -47,7 +47,7 @@ type accumulatorSet struct {
 }
 
 // widen adds empty states for the fields that have joined since the set was made, so that it has at least width inputs.
-func (set *accumulatorSet) widen(plan planner.Opened, width int) {
+func (set *accumulatorSet) widen(plan *planner.Plan, width int) {
 	if have := len(set.inputs); have < width {
 		set.inputs = append(set.inputs, newInputStates(plan, have, width, 1)...)
 	}
@@ -73,7 +73,7 @@ type inputState struct {
 
 // newInputStates returns empty states for the inputs [from, to). It makes that list copies times, one after the other,
 // so that many group states get their accumulators from a few allocations.
-func newInputStates(plan planner.Opened, from, to, copies int) []inputState {
+func newInputStates(plan *planner.Plan, from, to, copies int) []inputState {
 	// Count the accumulators of one copy, and make all those of one kind together.
 	countByKind := map[functions.Kind]int{}
 	perCopy := 0
@@ -185,6 +185,6 @@ func (in *inputState) merge(other *inputState) {
 // operationValue returns the result of the plan's operation with the index op for a field, or NaN if it has none. The
 // plan decides what a field with fewer values than min_sample_size gives. plan.Slots says which of the field's
 // accumulators the operation reads.
-func operationValue(plan planner.Opened, in *inputState, op int) float64 {
+func operationValue(plan *planner.Plan, in *inputState, op int) float64 {
 	return plan.Value(op, in.count, in.firstValue, in.accumulators[plan.Slots[op]])
 }

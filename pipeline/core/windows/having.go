@@ -55,7 +55,7 @@ type warnedScore struct {
 	index int
 }
 
-func newChooser(plan planner.Opened) *chooser {
+func newChooser(plan *planner.Plan) *chooser {
 	if !plan.LeavesOutResults() {
 		return nil
 	}

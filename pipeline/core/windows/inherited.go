@@ -26,7 +26,7 @@ type inheritance struct {
 }
 
 // add takes in what one pane of the window has inherited. source is the position of the source of its partition.
-func (inh *inheritance) add(plan planner.Opened, source int, pn *pane) {
+func (inh *inheritance) add(plan *planner.Plan, source int, pn *pane) {
 	if pn.inherited == nil {
 		return
 	}
@@ -44,7 +44,7 @@ func (s *Store) markNarrow(e Emission, partitions []*Panes) {
 	inh := &s.emitter.inheritance
 	for source, inherited := range inh.bySource {
 		isNew := func(f stream.Field) bool {
-			isCount := f.Path == stream.CountField && planner.TakesCount(s.plan.Plan, s.plan.Sources[source])
+			isCount := f.Path == stream.CountField && planner.TakesCount(s.plan, s.plan.Sources[source])
 			hadStrings := func(p *Panes) bool { return p.Source == source && p.hadStrings.has(f.Input) }
 			return f.Elements == stream.NoElements && (isCount || slices.ContainsFunc(partitions, hadStrings))
 		}

@@ -58,7 +58,7 @@ type mergedGroup struct {
 	scratch  []inputState
 }
 
-func newMerged(plan planner.Opened, tables *stateTables, canComputeFew bool) mergedGroup {
+func newMerged(plan *planner.Plan, tables *stateTables, canComputeFew bool) mergedGroup {
 	return mergedGroup{
 		tables:        tables,
 		joined:        make([][]inputState, len(plan.Sources)),
@@ -74,7 +74,7 @@ func newMerged(plan planner.Opened, tables *stateTables, canComputeFew bool) mer
 
 // combine makes m the sum of shares, which is valid until the next call. The shares are merged in the given order, on
 // which the bits of the result can depend.
-func (m *mergedGroup) combine(plan planner.Opened, shares []share) {
+func (m *mergedGroup) combine(plan *planner.Plan, shares []share) {
 	m.fewSource = noSource
 	if len(shares) == 0 { // a window without records
 		m.reset()
@@ -107,7 +107,7 @@ func (m *mergedGroup) combine(plan planner.Opened, shares []share) {
 
 // gatherFew makes m the sum of shares that all have few records and the same source. It copies their records to
 // m.gathered, and folds only the plan's own inputs into accumulators.
-func (m *mergedGroup) gatherFew(plan planner.Opened, shares []share) {
+func (m *mergedGroup) gatherFew(plan *planner.Plan, shares []share) {
 	clear(m.joined)
 	m.inputs = m.inputsBuf
 	m.fewSource = int(shares[0].source)
@@ -128,7 +128,7 @@ func (m *mergedGroup) gatherFew(plan planner.Opened, shares []share) {
 }
 
 // foldGathered replaces a state of an input with that of the records that gatherFew has gathered.
-func (m *mergedGroup) foldGathered(into *inputState, input int, plan planner.Opened) {
+func (m *mergedGroup) foldGathered(into *inputState, input int, plan *planner.Plan) {
 	into.reset()
 	if len(m.parts) > 1 {
 		m.mergeEach(into, input, plan, m.fewShares)
@@ -152,7 +152,7 @@ func countAlike(shares []share) int {
 }
 
 // addAlike adds shares of one source to m: either a single one with accumulators, or any number with few records.
-func (m *mergedGroup) addAlike(plan planner.Opened, source int, shares []share) {
+func (m *mergedGroup) addAlike(plan *planner.Plan, source int, shares []share) {
 	width := 0
 	for _, sh := range shares {
 		width = max(width, m.tables.width(sh.state))

@@ -16,7 +16,7 @@ import (
 
 // fitChecker checks the results of a plan whose sink cannot hold every value.
 type fitChecker struct {
-	plan planner.Opened
+	plan *planner.Plan
 	// lacksInfinity is true for JSON and line protocol.
 	lacksInfinity bool
 	// fields are those for which out and typing were made. Shards of different sinks can have different ones.
@@ -27,7 +27,7 @@ type fitChecker struct {
 }
 
 // newFitChecker returns nil if every value fits the sink of the plan.
-func newFitChecker(plan planner.Opened) *fitChecker {
+func newFitChecker(plan *planner.Plan) *fitChecker {
 	lacksInfinity := plan.Spec.Sink.Format.Schemaless()
 	if len(plan.Spec.Sink.Types) == 0 && !lacksInfinity {
 		return nil

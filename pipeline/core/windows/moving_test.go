@@ -162,7 +162,7 @@ func TestLateReadingAfterAnEdit(t *testing.T) {
 
 // editTable evaluates further records by a plan whose lookup table has other rows. The open windows stay as they are.
 func (f *filled) editTable(plan *planner.Plan) {
-	edited := NewStore(planner.Open(plan))
+	edited := NewStore(plan)
 	f.states.plan = edited.plan
 	f.states.programs = edited.programs
 }

@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/spec"
@@ -77,7 +76,7 @@ func againstMap(t *testing.T, next func() []byte) {
 func TestLongestGroup(t *testing.T) {
 	for _, by := range [][]string{{"$key"}, {"$partition", "$key"}} {
 		plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.GroupBy = by })
-		d, r := NewStore(planner.Open(plan)).grouper, newProgram(planner.Open(plan).Sources[0])
+		d, r := NewStore(plan).grouper, newProgram(plan.Sources[0])
 		for _, over := range []int{0, 1} {
 			size := maxGroupBytes - lengthBytes + over
 			if len(by) > 1 {
@@ -94,7 +93,7 @@ func TestLongestGroup(t *testing.T) {
 
 // The index forgets its groups when their number or their bytes reach a bound.
 func TestNumbersAreForgotten(t *testing.T) {
-	d := NewStore(planner.Open(testkit.Compiled(t, nil))).grouper
+	d := NewStore(testkit.Compiled(t, nil)).grouper
 	for i := range int64(maxIndexedGroups + 1) {
 		d.begin(1, 0)
 		d.index.groupOf(stream.AppendKeyInteger(nil, i))

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/spec"
@@ -16,7 +15,7 @@ import (
 // A pane that is not kept for later releases its groups, though it lies beside others that are
 // kept.
 func TestReleasedPanesAreEmpty(t *testing.T) {
-	cs := NewStore(planner.Open(testkit.Compiled(t, nil)))
+	cs := NewStore(testkit.Compiled(t, nil))
 	for _, groups := range []int{0, 1, maxGroupsKept, maxGroupsKept + 1} {
 		p := cs.getPane(1, 2)
 		p.groups = &paneGroups{}

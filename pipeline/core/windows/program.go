@@ -19,7 +19,7 @@ import (
 type program struct {
 	// Deriver evaluates the derived fields and the filter. Its In has the columns that expressions read.
 	*planner.Deriver
-	plan   planner.Opened
+	plan   *planner.Plan
 	source *planner.Source
 	// sourceIndex is the position of the source in the spec.
 	sourceIndex int

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -18,7 +17,7 @@ func BenchmarkRows(b *testing.B) {
 		p.Sources[0].Derive = []spec.Named{{Name: "norm", Text: "hypot(v0, v1)"}}
 		p.GroupBy, p.Window.Size = []string{"key"}, time.Second
 	}))
-	cs := NewStore(planner.Open(plan))
+	cs := NewStore(plan)
 	r, d, batch := cs.programs[0], &cs.grouper, &testkit.SteadyBatches(plan, "t0", 1, 2000, 100, 1000)[0]
 	r.evaluate(batch)
 	all := Selection{to: int32(len(batch.Offsets))}

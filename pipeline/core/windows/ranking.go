@@ -57,7 +57,7 @@ type ranker struct {
 	left, right []stream.GroupValue
 }
 
-func newRanker(plan planner.Opened) *ranker {
+func newRanker(plan *planner.Plan) *ranker {
 	return &ranker{
 		n:          plan.Spec.Top.N,
 		breaksTies: plan.BreaksTies(),

@@ -12,7 +12,7 @@ import (
 
 // resultEvaluator evaluates an expression for one result after another.
 type resultEvaluator struct {
-	plan      planner.Opened
+	plan      *planner.Plan
 	setting   string // having or top.by
 	reads     []planner.ResultRead
 	evidence  []nameEvidence // for each read
@@ -30,7 +30,7 @@ type resultEvaluator struct {
 	empty []float64
 }
 
-func newResultEvaluator(plan planner.Opened, e *planner.ResultExpression) *resultEvaluator {
+func newResultEvaluator(plan *planner.Plan, e *planner.ResultExpression) *resultEvaluator {
 	re := &resultEvaluator{
 		plan:      plan,
 		reads:     e.Reads,

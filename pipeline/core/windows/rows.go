@@ -80,7 +80,7 @@ func (f *foldBuffer) foldRows(ranges []groupRows, prog *program, input int, time
 
 // foldPair folds an input with a second argument from records that a group state has kept as they are. The caller has
 // put the values of x into g.column, and has filled g.times and g.starts.
-func (g *gatheredRecords) foldPair(into *inputState, input int, plan planner.Opened) {
+func (g *gatheredRecords) foldPair(into *inputState, input int, plan *planner.Plan) {
 	y := plan.Inputs[input].Y
 	g.secondColumn = g.appendColumn(g.secondColumn[:0], y)
 	// XRests is left out. Only functions that count distinct values read it, and they have no second argument.

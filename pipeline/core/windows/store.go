@@ -14,7 +14,7 @@ import (
 // The shards of a worker share one Store for each window size. They also share the scratch memory in which rows are
 // sorted by group, folded and turned into results.
 type Store struct {
-	plan planner.Opened
+	plan *planner.Plan
 	// programs evaluates the expressions of each source, by its position in the spec.
 	programs []*program
 	// tables has the groups, the records and the accumulators that the group states refer to.
@@ -64,7 +64,7 @@ type Store struct {
 }
 
 // NewStore returns an empty store for the shards of one worker and window size.
-func NewStore(plan planner.Opened) *Store {
+func NewStore(plan *planner.Plan) *Store {
 	// plan.Keys counts the names in group_by and series.
 	tables := &stateTables{groups: newGroupIndex(plan.Keys == 1), blocks: newBlockPool(needsTimes(plan)), arrays: newArrayTable(plan)}
 	s := &Store{

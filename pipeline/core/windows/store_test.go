@@ -22,7 +22,7 @@ type filled struct {
 }
 
 func newFilled(plan *planner.Plan, partitions int) *filled {
-	f := &filled{states: NewStore(planner.Open(plan)), saved: stream.None, closed: stream.None}
+	f := &filled{states: NewStore(plan), saved: stream.None, closed: stream.None}
 	for i := range partitions {
 		f.panes = append(f.panes, &Panes{ID: stream.Partition{Topic: "mount-az", ID: int32(i)}})
 		f.next, f.largest = append(f.next, 0), append(f.largest, stream.None)
@@ -33,7 +33,7 @@ func newFilled(plan *planner.Plan, partitions int) *filled {
 // add adds the records of events to a partition.
 func (f *filled) add(t testing.TB, p int, events []testkit.Event, fields ...string) {
 	t.Helper()
-	f.apply(t, p, testkit.BatchOf(f.states.plan.Plan, f.panes[p].ID, f.next[p], events, fields...))
+	f.apply(t, p, testkit.BatchOf(f.states.plan, f.panes[p].ID, f.next[p], events, fields...))
 }
 
 // apply adds the rows of a batch, in runs of one pane.
@@ -187,8 +187,8 @@ func TestSamplesRoom(t *testing.T) {
 		for _, c := range cs.freeSets[0] {
 			room += c.measureRoom()
 		}
-		if room != cs.retainedRoom || room > planner.Open(plan).MaxSamples/4 {
-			t.Fatalf("free states have room for %d values, counted %d, of %d at most", room, cs.retainedRoom, planner.Open(plan).MaxSamples/4)
+		if room != cs.retainedRoom || room > plan.MaxSamples/4 {
+			t.Fatalf("free states have room for %d values, counted %d, of %d at most", room, cs.retainedRoom, plan.MaxSamples/4)
 		}
 	}
 }

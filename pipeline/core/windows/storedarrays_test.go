@@ -19,7 +19,7 @@ import (
 // storingPlan is arrayPlan with snapshots.
 func storingPlan(t testing.TB, change func(*spec.Pipeline)) *planner.Plan {
 	t.Helper()
-	plan, err := planner.Compile(arrayPlan(t, change).Spec, planner.WithSnapshots(planner.Options{}))
+	plan, err := planner.Compile(arrayPlan(t, change).Spec, planner.Options{Snapshots: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +38,7 @@ func layoutOf(t testing.TB, plan *planner.Plan) *planner.Layout {
 
 // snapshot returns the two links of the snapshot of a partition.
 func (f *filled) snapshot(t testing.TB, p int) (link, panes []byte) {
-	layout := layoutOf(t, f.states.plan.Plan)
+	layout := layoutOf(t, f.states.plan)
 	var w state.Writer
 	f.states.Encode(&w, f.panes[p], layout.Fields)
 	return f.states.Describe(f.panes[p]).AppendTo(layout.Stored()), w.Bytes
@@ -47,7 +47,7 @@ func (f *filled) snapshot(t testing.TB, p int) (link, panes []byte) {
 // restore reads a snapshot into a partition, and returns the reader.
 func (f *filled) restore(t testing.TB, p int, link, panes []byte) *state.Reader {
 	t.Helper()
-	layout := layoutOf(t, f.states.plan.Plan)
+	layout := layoutOf(t, f.states.plan)
 	if _, err := layout.Restore(link); err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +166,7 @@ func TestStoredArrays(t *testing.T) {
 		}
 	}
 	calm := recordedWaves(t)
-	next := newFilled(calm.states.plan.Plan, 1)
+	next := newFilled(calm.states.plan, 1)
 	if r := next.restore(t, 0, links[0], links[1]); r.Err() != nil || r.Left() > 0 {
 		t.Fatalf("the snapshot gives %v, and %d bytes are left", r.Err(), r.Left())
 	}
@@ -177,7 +177,7 @@ func TestStoredArrays(t *testing.T) {
 		t.Errorf("the snapshot gives\n%swant\n%s", got, want)
 	}
 	for n := range len(links[1]) {
-		if newFilled(calm.states.plan.Plan, 1).restore(t, 0, links[0], links[1][:n]).Err() == nil {
+		if newFilled(calm.states.plan, 1).restore(t, 0, links[0], links[1][:n]).Err() == nil {
 			t.Errorf("the first %d bytes are taken for a snapshot", n)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/spec"
@@ -41,7 +40,7 @@ func (f *Feed) periodAfter(l lane, p Position) Period {
 	period := Period{To: time.Now().UnixNano()}
 	s := f.Target.Plan.Spec
 	// Several shards write their windows at their own pace, and sessions and spans do not begin in order.
-	if p.Newest != 0 && s.Window.Kind() == spec.KindClock && !planner.Open(f.Target.Plan).ByPartition() {
+	if p.Newest != 0 && s.Window.Kind() == spec.KindClock && !f.Target.Plan.ByPartition() {
 		period.From = p.Newest
 		if l.role != sink {
 			// The newest window may have been open. Earlier ones were then still to be closed, or could be revised.
@@ -54,7 +53,7 @@ func (f *Feed) periodAfter(l lane, p Position) Period {
 // periodBeforeStart returns the period of the records between a position and the start of its log.
 func (f *Feed) periodBeforeStart(ctx context.Context, l lane, p Position) (Period, error) {
 	period := f.periodAfter(l, p)
-	if l.role != sink || planner.Open(f.Target.Plan).ByPartition() {
+	if l.role != sink || f.Target.Plan.ByPartition() {
 		return period, nil // The next record may be a revision, or come from a shard that is behind.
 	}
 

@@ -10,7 +10,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/export/table"
 	"github.com/aggrun/aggrun/pipeline/format/records"
@@ -76,7 +75,7 @@ func IDOf(target *table.Target, r *kgo.Record, start, end int64) [16]byte {
 	id := stream.NewResultID(target.Sink, string(r.Key), closes, float64(end-start)/1e9)
 	id = cluster.Essential(id, strings.HasPrefix(id.Key, "["), target.Plan)
 	shard := ""
-	if planner.Open(target.Plan).ShardsByKey() {
+	if target.Plan.ShardsByKey() {
 		shard = records.ShardOf(r) // Both shards of a key write a result when the source gets more partitions.
 	}
 

@@ -73,7 +73,7 @@ func (l Layout) DescribesWindow(field string, isText bool) bool {
 	}
 	// With sink.fields: "{field}", the operation on a source's own window_start has that name too.
 	s := &l.plan.Spec
-	op, _ := planner.Open(l.plan).Naming.Split(field, s.Operations)
+	op, _ := l.plan.Naming.Split(field, s.Operations)
 	return op == "" || isText || s.Sink.Timestamps || s.Window.Kind() == spec.KindSessions
 }
 
@@ -200,7 +200,7 @@ func ColumnFor(l Layout, field string, value []byte) (c Column, isKnown bool) {
 	if isForeseen || !mayBeArray || value != nil && !isArray {
 		return c, isKnown
 	}
-	selectsArrays := slices.ContainsFunc(planner.Open(l.plan).Sources, planner.HasArrays)
+	selectsArrays := slices.ContainsFunc(l.plan.Sources, planner.HasArrays)
 	if isArray {
 		c.Type = Doubles
 	} else if selectsArrays {
@@ -236,15 +236,15 @@ func typeOfFunction(name string) string {
 
 // typeOfAggregate returns the type of an aggregate. For a list, that is the type of its items.
 func typeOfAggregate(plan *planner.Plan, a stream.Aggregate) string {
-	if a.Name == planner.Open(plan).RankField() {
+	if a.Name == plan.RankField() {
 		return Bigint
 	}
 	i := slices.IndexFunc(plan.Spec.Aggregates, func(named spec.Named) bool { return named.Name == a.Name })
 	// An aggregate such as last(x) has the type of its field, and only a schema can promise that this is a number.
-	followsField := planner.Open(plan).Aggregates[i].Type() == expression.Value
+	followsField := plan.Aggregates[i].Type() == expression.Value
 	lacksSchema := slices.ContainsFunc(plan.Spec.Sources, func(s spec.Source) bool { return s.Format.Schemaless() })
 	if a.Strings || !a.Numbers || followsField && lacksSchema {
 		return Text
 	}
-	return typeOfFunction(planner.SoleFunction(planner.Open(plan).Aggregates[i])) // A formula over counts can give a fraction.
+	return typeOfFunction(planner.SoleFunction(plan.Aggregates[i])) // A formula over counts can give a fraction.
 }

@@ -80,7 +80,7 @@ func Targets(plan *planner.Plan, topic string, output *stream.Output) (all []Tar
 // TargetOfSink returns the Target of a sink whose source topic is not known. ok is false if the plan has no such sink, or
 // if the name of the table depends on a source topic that the sink's name does not reveal.
 func TargetOfSink(plan *planner.Plan, sink string) (_ Target, ok bool) {
-	if !planner.Open(plan).WritesResults(sink) {
+	if !plan.WritesResults(sink) {
 		return Target{}, false
 	}
 	size := plan.SizeOf(sink)

@@ -23,7 +23,7 @@ func canTimeBadRecords(source *planner.Source) bool {
 // compileTiming returns a decoder of the columns that event time needs, or nil if they cannot be read by themselves from
 // records of the schema.
 func (s *Serde) compileTiming(t topicShard, schema *format.Schema) format.Decoder {
-	source := planner.Open(s.plan).Sources[t.source]
+	source := s.plan.Sources[t.source]
 	if !canTimeBadRecords(source) {
 		return nil
 	}

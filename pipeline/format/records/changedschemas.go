@@ -71,7 +71,7 @@ func (s *Serde) watchSchema(t topicShard, w writerSchema, schema *format.Schema)
 // mayHaveChanged reports whether a schema has a field that a glob would select if it were a plain number, or
 // an array. Any field may have been an array.
 func (s *Serde) mayHaveChanged(source int, schema *format.Schema) bool {
-	return planner.HasArrays(planner.Open(s.plan).Sources[source]) || slices.ContainsFunc(schema.NonNumbers(), func(path string) bool {
+	return planner.HasArrays(s.plan.Sources[source]) || slices.ContainsFunc(schema.NonNumbers(), func(path string) bool {
 		selected, _ := s.plan.Opens(source, path, strings.Contains(path, "."))
 		return selected
 	})

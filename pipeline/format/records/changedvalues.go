@@ -226,10 +226,10 @@ func mistypeRemedy(plan *planner.Plan, source int, f stream.Field, found format.
 		}
 	}
 	elements := append(slices.Clip(steps), stream.Step{Array: true, To: 1})
-	if glob := planner.ArrayGlob(planner.Open(plan), source, stream.Leaf{Steps: elements}); glob != "" && found == format.NumberArray {
+	if glob := planner.ArrayGlob(plan, source, stream.Leaf{Steps: elements}); glob != "" && found == format.NumberArray {
 		return arrayRemedy(plan, source, []string{glob})
 	}
-	coverage := planner.Open(plan).NewCoverage(source)
+	coverage := plan.NewCoverage(source)
 	if isArray {
 		steps = elements
 	}

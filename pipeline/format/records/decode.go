@@ -95,7 +95,7 @@ func (d *Decoder) Decode(ctx context.Context, id stream.Partition, records []*kg
 	d.checkPresence(ctx)
 	d.compareTimes()
 	d.checkRounding()
-	for _, f := range planner.Open(d.serde.plan).CheckDismissed(rs.batch) {
+	for _, f := range d.serde.plan.CheckDismissed(rs.batch) {
 		d.serde.Problems.Observe(f)
 	}
 	return rs.err

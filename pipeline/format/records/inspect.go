@@ -37,7 +37,7 @@ func (s *Serde) WatchNumbers() {
 	}
 	s.numbers = &numbers{}
 	for source := range s.plan.Spec.Sources {
-		s.numbers.sources = append(s.numbers.sources, planner.Open(s.plan).NewCoverage(source))
+		s.numbers.sources = append(s.numbers.sources, s.plan.NewCoverage(source))
 	}
 }
 

@@ -221,7 +221,7 @@ func TestEachNumberIsAggregatedOrNamed(t *testing.T) {
 		record, glob := randomObject(r, 2), []string{"", "**", "*.*", "a.**", "**.a", "c*"}[i%6]
 		w := watch(t, func(p *spec.Pipeline) { p.Sources[0].Fields = strings.Fields(glob) })
 		b, _ := w.decode(record)
-		c, leaves := planner.Open(w.serde.plan).NewCoverage(0), codec.JSONLeaves([]byte(record), "")
+		c, leaves := w.serde.plan.NewCoverage(0), codec.JSONLeaves([]byte(record), "")
 		c.Add(leaves, nil)
 		var named []string
 		for _, o := range c.News() {

@@ -11,7 +11,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/plainjson"
@@ -53,7 +52,7 @@ var noKey = []byte("{}")
 
 // newKeyReader returns nil if no column is a field of the key.
 func newKeyReader(s *Serde, t topicShard, keys *Keys, columns []stream.Column) *keyReader {
-	source := planner.Open(s.plan).Sources[t.source]
+	source := s.plan.Sources[t.source]
 	integer := source.Spec.Key
 	if columns = keyColumns(columns, integer); columns == nil {
 		return nil

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
@@ -31,7 +30,7 @@ func TestLeftOutRecordsKeepTheirTime(t *testing.T) {
 			}
 			b, got := &to.Batches[0], "bad"
 			if len(b.Bad) == 0 {
-				where := planner.Open(plan).Sources[0].NewDeriver()
+				where := plan.Sources[0].NewDeriver()
 				where.Derive(b)
 				got = fmt.Sprintf("a row at %d s, passes: %v", b.Times[0]/1e9, where.Pass()[0] == 1)
 			} else if b.Bad[0].LeftOut {

@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -75,7 +74,7 @@ func (s *Serde) misplaced(t topicShard, r *kgo.Record) (reason string, err error
 		return "", nil
 	}
 	if n := s.Count(t.name); n > had {
-		if err := planner.Open(s.plan).CheckPartitions(t.name, int(t.partitions.count.Load()), n); err != nil {
+		if err := s.plan.CheckPartitions(t.name, int(t.partitions.count.Load()), n); err != nil {
 			return "", err
 		}
 		t.partitions.count.Store(int32(n))

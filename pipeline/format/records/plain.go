@@ -105,7 +105,7 @@ func splitQuoted(paths []string) (others, quoted []string) {
 
 // splitArrays divides the paths of a format.NewFields into those of numbers, and the fields of arrays.
 func (s *Serde) splitArrays(source int, paths []string) (numbers []string, arrays []stream.Field) {
-	hasArrays := planner.HasArrays(planner.Open(s.plan).Sources[source])
+	hasArrays := planner.HasArrays(s.plan.Sources[source])
 	for _, path := range paths {
 		if array, isArray := strings.CutSuffix(path, stream.Every); isArray && hasArrays {
 			arrays = append(arrays, planner.JoiningArrays(s.plan, source, array)...)
@@ -127,7 +127,7 @@ func (d *Decoder) compilePlain(t topicShard) (*decoder, error) {
 	if err := d.serde.grow(t, shown(nil)); err != nil { // adds what the spec names
 		return nil, err
 	}
-	source := planner.Open(plan).Sources[t.source]
+	source := plan.Sources[t.source]
 	request := format.Request{
 		Within: source.Spec.Within, Ignored: d.keepIgnored, Mistyped: d.keepMistyped, OnlyInWhere: source.OnlyInWhere,
 		Open: func(path string, inner bool) (number, inside bool) { return plan.Opens(t.source, path, inner) },

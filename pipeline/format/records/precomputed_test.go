@@ -36,7 +36,7 @@ func decodeInBatches(t *testing.T, plan *planner.Plan, all []*kgo.Record, size i
 
 // derivedRows describes each row by its time, by all columns that expressions can read, and by whether it passes.
 func derivedRows(plan *planner.Plan, batches ...stream.Batch) (rows []string) {
-	d := planner.Open(plan).Sources[0].NewDeriver()
+	d := plan.Sources[0].NewDeriver()
 	for _, b := range batches {
 		d.Derive(&b)
 		passes := d.Pass()
@@ -150,7 +150,7 @@ func TestOnlyTheDecoderTakesLinesApart(t *testing.T) {
 	b.Texts[0][0] = []byte("b 2")
 	f := func(p *planner.Plan, want string) {
 		t.Helper()
-		source := planner.Open(p).Sources[0]
+		source := p.Sources[0]
 		d := source.NewDeriver()
 		d.Derive(b)
 		if got := fmt.Sprintf("%s %v", d.GroupValue(source.Groups[0], b.Partition, 0).Text(), d.Pass()); got != want {

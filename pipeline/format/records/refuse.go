@@ -46,7 +46,7 @@ func (rs *rowDecoder) derive(plan *planner.Plan, source int) {
 		rs.derivers = make([]*deriver, len(plan.Spec.Sources))
 	}
 	if rs.derivers[source] == nil {
-		rs.derivers[source] = newDeriver(planner.Open(plan).Sources[source])
+		rs.derivers[source] = newDeriver(plan.Sources[source])
 	}
 	rs.deriver = rs.derivers[source]
 }
@@ -106,7 +106,7 @@ func liesAround(s *planner.Source, columns []stream.Column) bool {
 // compileTests returns decoders of the columns that where needs, and of those and event time. Each is nil if
 // the source has no where, or if its columns cannot be read from records of the schema.
 func (s *Serde) compileTests(t topicShard, schema *format.Schema) (tests, timed format.Decoder) {
-	source := planner.Open(s.plan).Sources[t.source]
+	source := s.plan.Sources[t.source]
 	if source.Where == nil {
 		return nil, nil
 	}
@@ -114,7 +114,7 @@ func (s *Serde) compileTests(t topicShard, schema *format.Schema) (tests, timed 
 }
 
 func (s *Serde) compileSome(t topicShard, schema *format.Schema, columns []stream.Column) format.Decoder {
-	source := planner.Open(s.plan).Sources[t.source]
+	source := s.plan.Sources[t.source]
 	inner, err := schema.Within(source.Spec.Within)
 	if liesAround(source, columns) && (err != nil || !inner.HasRows()) {
 		inner, err = schema, nil

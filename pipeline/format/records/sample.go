@@ -284,7 +284,7 @@ func (s *Serde) InnerNumbers(source int, samples []planner.Schema) []string {
 	for _, from := range samples {
 		all = append(all, from.(Sample))
 	}
-	if len(planner.Open(s.plan).Taken(source, all...)) > 0 {
+	if len(s.plan.Taken(source, all...)) > 0 {
 		return nil
 	}
 	paths := s.omitted(source, samples, func(l stream.Leaf) bool { return l.Kind == stream.LeafPlain && len(l.Steps) > 1 })
@@ -293,7 +293,7 @@ func (s *Serde) InnerNumbers(source int, samples []planner.Schema) []string {
 
 // omitted returns the paths of some leaves of samples, if they are not aggregated.
 func (s *Serde) omitted(source int, samples []planner.Schema, some func(stream.Leaf) bool) (paths []string) {
-	c := planner.Open(s.plan).NewCoverage(source)
+	c := s.plan.NewCoverage(source)
 	for _, from := range samples {
 		c.Add(slices.DeleteFunc(from.(Sample).leaves(), func(l stream.Leaf) bool { return !some(l) }), nil)
 	}

@@ -122,8 +122,8 @@ func New(plan *planner.Plan, source []*registry.Client, sink *registry.Client, l
 	for _, of := range plan.Spec.Sources {
 		s.files = append(s.files, sync.OnceValues(func() (*format.Schema, error) { return formats.Load(of) }))
 	}
-	s.kept = planner.Open(plan).Kept()
-	s.untyped, s.decoding = planner.Open(plan).Untyped(), s.NewDecoder()
+	s.kept = plan.Kept()
+	s.untyped, s.decoding = plan.Untyped(), s.NewDecoder()
 	return s
 }
 

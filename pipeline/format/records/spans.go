@@ -28,7 +28,7 @@ type spanDecoder struct {
 }
 
 func (s *Serde) newSpanDecoder() *spanDecoder {
-	plan := planner.Open(s.plan).Spans
+	plan := s.plan.Spans
 	of := func(reader *planner.Plan) *Serde {
 		serde := New(reader, s.source[len(s.source)-1:], nil, slog.New(slog.DiscardHandler))
 		serde.Problems = s.Problems
@@ -36,7 +36,7 @@ func (s *Serde) newSpanDecoder() *spanDecoder {
 		serde.Unknown, serde.Patience, serde.PlainKeys = s.Unknown, s.Patience, s.PlainKeys
 		return serde
 	}
-	return &spanDecoder{plan: plan, start: of(plan.Start), end: of(plan.End), deriver: planner.Open(plan.End).Sources[0].NewDeriver()}
+	return &spanDecoder{plan: plan, start: of(plan.Start), end: of(plan.End), deriver: plan.End.Sources[0].NewDeriver()}
 }
 
 // DecodeSpans returns what records of the topic of spans declare. It leaves out tombstones, and those that where
@@ -105,7 +105,7 @@ func (d *spanDecoder) span(start int64, b *stream.Batch, row int) (*stream.Span,
 	if d.plan.TAI {
 		s.Start, s.End = fromTAI(s.Start), fromTAI(s.End)
 	}
-	for _, g := range planner.Open(d.plan.End).Sources[0].Groups {
+	for _, g := range d.plan.End.Sources[0].Groups {
 		s.Kept = append(s.Kept, bytes.Clone(d.deriver.GroupValue(g, b.Partition, row)))
 	}
 	if len(s.Kept) > 0 {

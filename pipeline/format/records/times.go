@@ -9,7 +9,6 @@ import (
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -98,7 +97,7 @@ func (d *Decoder) watchShift() {
 		}
 	}
 	if shift.Lasts() && rs.topic.health.shifted.passes(rs.now, repeatEvery) {
-		plan := planner.Open(d.serde.plan)
+		plan := d.serde.plan
 		f := finding.Problem(finding.TimesShifted, "In topic %s, %s", topic, words.Stop(plan.DescribeShift(rs.deriver.source, shift)))
 		d.serde.Problems.Observe(f.At(plan.Spec, rs.deriver.source.Spec.Path+".time").On(topic))
 	}

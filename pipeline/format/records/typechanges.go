@@ -67,7 +67,7 @@ func (t *TypeChanges) Compare(other *format.Schema, isEarlier bool) {
 		return
 	}
 	aggregated := t.aggregated()
-	for _, item := range planner.Open(t.plan).Taken(t.source, other) {
+	for _, item := range t.plan.Taken(t.source, other) {
 		path, _ := stream.CutElements(item)
 		if aggregated[path] {
 			continue
@@ -83,7 +83,7 @@ func (t *TypeChanges) Compare(other *format.Schema, isEarlier bool) {
 // has become an array is no change if [:] or [*] selects that, since none of its values is lost.
 func (t *TypeChanges) aggregated() map[string]bool {
 	paths := map[string]bool{}
-	for _, item := range planner.Open(t.plan).Taken(t.source, t.schema) {
+	for _, item := range t.plan.Taken(t.source, t.schema) {
 		path, _ := stream.CutElements(item)
 		paths[path] = true
 	}
@@ -144,7 +144,7 @@ func (t *TypeChanges) Findings() []finding.Finding {
 func (t *TypeChanges) arrayGlob(leaves []stream.Leaf, path string) string {
 	for _, l := range leaves {
 		if stream.IsPlain(l, t.plan.Spec.Sources[t.source].Booleans) && !l.Unreadable && l.Name() == path+"[]" {
-			return planner.ArrayGlob(planner.Open(t.plan), t.source, l)
+			return planner.ArrayGlob(t.plan, t.source, l)
 		}
 	}
 	return ""
@@ -153,7 +153,7 @@ func (t *TypeChanges) arrayGlob(leaves []stream.Leaf, path string) string {
 // arrayRemedy returns a clause with the globs for numbers that have become arrays. To list such an array by name would
 // make the records with a single number unusable.
 func arrayRemedy(plan *planner.Plan, source int, globs []string) string {
-	return fmt.Sprintf("aggregate the arrays too by writing %s. %s", planner.AdviseFields(planner.Open(plan), source, globs), planner.WhenAll)
+	return fmt.Sprintf("aggregate the arrays too by writing %s. %s", planner.AdviseFields(plan, source, globs), planner.WhenAll)
 }
 
 // isListed reports whether the records of the schema are unusable because the spec lists a field, or its elements.
@@ -211,7 +211,7 @@ func listingCaution(leaves []stream.Leaf, path string) string {
 
 // remedy covers all fields that arrayRemedy does not, since each list of excluded fields would replace the others.
 func (t *TypeChanges) remedy(leaves []stream.Leaf) string {
-	coverage := planner.Open(t.plan).NewCoverage(t.source)
+	coverage := t.plan.NewCoverage(t.source)
 	var paths []string
 	for _, c := range t.fields {
 		if t.arrayGlob(leaves, c.path) != "" {
@@ -235,7 +235,7 @@ func (t *TypeChanges) remedy(leaves []stream.Leaf) string {
 // takenWithin returns the elements and members of some fields that are aggregated only because a glob selects them.
 func (t *TypeChanges) takenWithin(paths []string) (inner []string) {
 	listed := t.plan.Listed(t.source)
-	for _, taken := range planner.Open(t.plan).Taken(t.source, t.schema) {
+	for _, taken := range t.plan.Taken(t.source, t.schema) {
 		holdsIt := func(path string) bool { return stream.IsInside(taken, path) }
 		if slices.ContainsFunc(paths, holdsIt) && !slices.Contains(listed, taken) {
 			inner = append(inner, taken)

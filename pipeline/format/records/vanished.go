@@ -69,7 +69,7 @@ func (b *budget) spend(now time.Time, cost, mostSaved time.Duration) {
 func newFieldWatch(plan *planner.Plan) *fieldWatch {
 	w := &fieldWatch{topics: map[string]*topicFields{}, seen: map[string]*presence{}}
 	for source := range plan.Spec.Sources {
-		w.named = append(w.named, planner.Open(plan).ReadFields(source))
+		w.named = append(w.named, plan.ReadFields(source))
 	}
 	return w
 }
@@ -122,7 +122,7 @@ func (s *Serde) mentionConstants(t *topicFields) {
 		f := &t.fields[i]
 		if !f.isToldAbsent && f.with == 0 && f.gap.rows >= leastRows && s.fields.seen[f.Name] == nil {
 			f.isToldAbsent = true
-			s.Problems.Mention(planner.ConstantWarning(planner.Open(s.plan), t.source, *f.ReadField)...)
+			s.Problems.Mention(planner.ConstantWarning(s.plan, t.source, *f.ReadField)...)
 		}
 	}
 }
@@ -247,7 +247,7 @@ func (s *Serde) VanishedFields(reads func(topic string) bool) (found []finding.F
 			f := &t.fields[i]
 			if f.judge(w.seen[f.Name]) {
 				source, _ := s.plan.SourceOf(name)
-				found = append(found, f.finding(name, planner.Open(s.plan).Sources[source]).At(s.plan.Spec, f.At))
+				found = append(found, f.finding(name, s.plan.Sources[source]).At(s.plan.Spec, f.At))
 			}
 		}
 	}

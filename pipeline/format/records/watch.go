@@ -10,7 +10,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/formats"
@@ -32,14 +31,14 @@ type watcher struct {
 func (s *Serde) newWatchers() []*watcher {
 	plan := s.plan
 	all := make([]*watcher, len(plan.Spec.Sources))
-	for i, source := range planner.Open(plan).Sources {
+	for i, source := range plan.Sources {
 		of, ok := formats.Schemaless(source.Spec).(format.Watched)
 		if !ok {
 			continue
 		}
 		var groups []stream.GroupInput
 		var metadata []string
-		for _, f := range planner.Open(plan).GroupInputs(i) {
+		for _, f := range plan.GroupInputs(i) {
 			if stream.InValue(f.Path) && f.Path != "$topic" && f.Path != "$partition" {
 				groups = append(groups, f)
 			} else {

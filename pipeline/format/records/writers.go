@@ -241,7 +241,7 @@ func (s *Serde) compile(t topicShard, w writerSchema, schema *format.Schema, err
 			return nil, err
 		}
 		d.codec, d.reason = s.project(t, schema, w)
-		d.seconds = schema.AreTimes(planner.Open(s.plan).Sources[t.source].TimeChoices())
+		d.seconds = schema.AreTimes(s.plan.Sources[t.source].TimeChoices())
 		d.schema = schema
 		d.watch = s.watchSchema(t, w, schema)
 		s.warnOfSeconds(t, schema)
@@ -306,7 +306,7 @@ func (s *Serde) project(t topicShard, schema *format.Schema, w writerSchema) (fo
 func (s *Serde) columnsIn(t topicShard, schema *format.Schema) []stream.Column {
 	columns := t.layouts[t.source].Columns
 	isResult := slices.ContainsFunc(schema.Fields(), func(f stream.Field) bool { return f.Path == stream.WindowSizeField })
-	if !isResult || !planner.TakesCount(s.plan, planner.Open(s.plan).Sources[t.source]) {
+	if !isResult || !planner.TakesCount(s.plan, s.plan.Sources[t.source]) {
 		return columns
 	}
 	columns = slices.Clone(columns)

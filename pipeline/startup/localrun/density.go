@@ -48,7 +48,7 @@ type Point struct {
 // Densities returns the density of each partition whose records have rows.
 func Densities(ctx context.Context, plan *planner.Plan, in Input, countsQuantiles bool) (map[stream.Partition]Density, error) {
 	batches, err := decode(ctx, in)
-	store := windows.NewStore(planner.Open(plan))
+	store := windows.NewStore(plan)
 	quantiles, held := map[stream.Partition]int64{}, map[stream.Partition]int64{}
 	points := map[stream.Partition][]Point{}
 	series := map[stream.Partition][]int{}

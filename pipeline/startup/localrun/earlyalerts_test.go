@@ -97,7 +97,7 @@ func TestWhichConditionImpliesAnother(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%s: %v", having, err)
 			}
-			conditions = append(conditions, planner.Open(plan).Lasting)
+			conditions = append(conditions, plan.Lasting)
 		}
 		if got := conditions[0].Implies(conditions[1]); got != c.want {
 			t.Errorf("%s implies %s: got %v, want %v", c.old, c.next, got, c.want)

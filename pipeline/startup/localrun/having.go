@@ -15,7 +15,7 @@ import (
 
 // withAllResults returns a copy of a plan without having and top. Its results keep the field of top.rank, without a value.
 func withAllResults(plan *planner.Plan) *planner.Plan {
-	return planner.Open(plan).With(func(size planner.Opened) {
+	return plan.With(func(size *planner.Plan) {
 		size.Having = nil
 		size.TopBy = nil
 	})
@@ -23,7 +23,7 @@ func withAllResults(plan *planner.Plan) *planner.Plan {
 
 // countLeftOut sets o.LeftOut, adds the warnings about having and top, and shows the results that remain.
 func (o *Outcome) countLeftOut(ctx context.Context, plan *planner.Plan, in Input) error {
-	if !planner.Open(plan).LeavesOutResults() {
+	if !plan.LeavesOutResults() {
 		return nil
 	}
 	batches, err := decode(ctx, in)
@@ -52,7 +52,7 @@ func addLeftOut(total *stream.LeftOut, c *engine.Commit) {
 // sinks, and warns of the other names that having and top.by use.
 func UnknownNames(plan *planner.Plan, known []string) []finding.Finding {
 	var leftOut stream.LeftOut
-	for _, e := range planner.Open(plan).ResultExpressions() {
+	for _, e := range plan.ResultExpressions() {
 		for i, read := range e.Reads {
 			if read.Part == planner.PartOperation && !read.Guarded && !slices.Contains(known, read.Name) {
 				leftOut.Unusable = append(leftOut.Unusable, stream.UnusableName{Setting: e.Path, Read: i})

@@ -253,16 +253,16 @@ func TestLookupWarnings(t *testing.T) {
 }
 
 func TestLookupIdentityAndSharing(t *testing.T) {
-	f := func(source string, tables ...string) planner.Opened {
+	f := func(source string, tables ...string) *planner.Plan {
 		t.Helper()
 		plan, err := compileLookup(t, source, "rollups: [1mo], aggregates: {a: sum(m.factor), b: sum(n.factor)}", tables...)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return planner.Open(plan)
+		return plan
 	}
 	plan := f("lookup: {m: {file: 0.csv, key: id}, n: {file: 0.csv, key: id}}")
-	if plan.Sources[0].Lookups[0].Index != planner.Open(plan.Rollups[0]).Sources[0].Lookups[1].Index {
+	if plan.Sources[0].Lookups[0].Index != plan.Rollups[0].Sources[0].Lookups[1].Index {
 		t.Error("the table was indexed twice")
 	}
 	meaning := plan.Shape(0).Inputs[0].Meaning

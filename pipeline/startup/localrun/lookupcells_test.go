@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
 // A cell either counts as what its author meant, or is refused with advice.
@@ -100,7 +98,7 @@ func TestAddedLookupKeepsTheFields(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			return planner.Open(plan).Identity("a").Fields
+			return plan.Identity("a").Fields
 		}
 		if same := hash(fields) == hash(keyedBy("id")+fields); same != wantSame {
 			t.Errorf("%s, %s: the fields are the same: %v", fields, rest, same)

@@ -163,7 +163,7 @@ func (c memoryCase) measure(b *testing.B) {
 		b.ReportMetric(slices.Max(sizes), "most-"+unit)
 	}
 
-	if planner.Open(plan).Snapshots.Enabled {
+	if plan.Snapshots.Enabled {
 		// The first step tells the worker that it can save, and the second encodes a snapshot. The worker keeps it,
 		// because the driver never reports the end of the upload.
 		d.fetch.Saves = true
@@ -182,7 +182,7 @@ func (c memoryCase) measure(b *testing.B) {
 	if held != items {
 		b.Fatalf("the worker held %d items, want %d", held, items)
 	}
-	if planner.Open(plan).ExactQuantiles() != "" {
+	if plan.ExactQuantiles() != "" {
 		b.ReportMetric((closing-full)/float64(items), "sorting-"+unit)
 	}
 }

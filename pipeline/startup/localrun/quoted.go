@@ -55,7 +55,7 @@ func becameStrings(plan *planner.Plan, batches []stream.Batch) (found []finding.
 // valuesOf returns the values that some paths have in those rows of a topic which where accepts.
 func valuesOf(plan *planner.Plan, batches []stream.Batch, topic string, paths map[string]bool) map[string][]typedValue {
 	source, _ := plan.SourceOf(topic)
-	deriver := planner.Open(plan).Sources[source].NewDeriver()
+	deriver := plan.Sources[source].NewDeriver()
 	byPath := map[string][]typedValue{}
 	for i := range batches {
 		b := &batches[i]

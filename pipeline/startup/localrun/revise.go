@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/core/engine"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/spec"
@@ -64,7 +63,7 @@ func (s *Stage) revise(by int64) error {
 }
 
 func (s *Stage) pass(r engine.Revision) error {
-	plan := *planner.Open(s.Plan).Alone()[r.Size]
+	plan := *s.Plan.Alone()[r.Size]
 	plan.Spec.OnError = spec.OnErrorSkip
 	batches, err := decodeAll(s.ctx, s.Serde, slices.DeleteFunc(slices.Clone(s.history), func(of *kgo.Record) bool {
 		return plan.Shard(stream.Partition{Topic: of.Topic, ID: of.Partition}) != r.Name

@@ -63,7 +63,7 @@ func newSinks(plan *planner.Plan, batches []stream.Batch) map[string]*Sink {
 
 // names returns Sink.Names. A Result has its groups in its key, and the bounds of a session among its aggregates.
 func names(plan *planner.Plan, fields [][]stream.Field) []string {
-	out := planner.Open(plan).NamesOf(fields)
+	out := plan.NamesOf(fields)
 	out.Group = nil
 	out.Timestamps = false
 	all := []string{"count"}
@@ -79,7 +79,7 @@ func mixed(plan *planner.Plan, batches []*stream.Batch) bool {
 	if plan.Spec.Window.Spans != nil { // the trial has one span
 		return true
 	}
-	panes, windows := map[int]map[int64]bool{}, planner.Open(plan).Windows // by source
+	panes, windows := map[int]map[int64]bool{}, plan.Windows // by source
 	if gap := int64(plan.Spec.Window.Session); gap > 0 {
 		windows = stream.Windows{Size: gap, Advance: gap}
 	}
@@ -175,7 +175,7 @@ func NullWarnings(plan *planner.Plan, hasValue map[string]bool, absent []planner
 	warn := func(what, path string) {
 		var causes []string
 		for _, field := range absent {
-			if planner.DependsOn(planner.Open(plan), path, field) {
+			if planner.DependsOn(plan, path, field) {
 				causes = append(causes, field.Path)
 			}
 		}
@@ -192,7 +192,7 @@ func NullWarnings(plan *planner.Plan, hasValue map[string]bool, absent []planner
 		}
 	}
 	for _, f := range nullFields(plan, hasValue) {
-		source := planner.Open(plan).Sources[f.Source]
+		source := plan.Sources[f.Source]
 		path := source.Spec.Path + ".fields"
 		if planner.Derivation(source, f.Of.Path) != nil {
 			path = source.Spec.Path + ".derive." + f.Of.Path
@@ -215,7 +215,7 @@ func nullFields(plan *planner.Plan, hasValue map[string]bool) (found []stream.Re
 		listed := plan.Select(source, nil, func(path string) (stream.Field, bool) { return stream.Field{Path: path}, true })
 		fields = append(fields, slices.Concat(plan.NewLayout(source).Fields, listed))
 	}
-	nullable := slices.DeleteFunc(stream.FieldsOf(planner.Open(plan).NamesOf(fields)), func(f stream.ResultField) bool {
+	nullable := slices.DeleteFunc(stream.FieldsOf(plan.NamesOf(fields)), func(f stream.ResultField) bool {
 		return f.Operation == "" || !math.IsNaN(empty[slices.Index(plan.Spec.Operations, f.Operation)])
 	})
 	type field struct {

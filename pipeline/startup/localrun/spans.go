@@ -22,11 +22,11 @@ type declaring struct {
 }
 
 // Declares reports whether a topic declares the windows of the stage.
-func (s *Stage) Declares(topic string) bool { return planner.Open(s.Plan).Declares(topic) }
+func (s *Stage) Declares(topic string) bool { return s.Plan.Declares(topic) }
 
 // ledgerOf returns the ledger of a plan, or nil if it needs none.
 func ledgerOf(plan *planner.Plan, partitions int32) *spans.Ledger {
-	if of := planner.Open(plan).Spans; of != nil {
+	if of := plan.Spans; of != nil {
 		return spans.NewLedger(of.Rules, int(partitions), stream.None)
 	}
 	return nil
@@ -35,7 +35,7 @@ func ledgerOf(plan *planner.Plan, partitions int32) *spans.Ledger {
 // oneSpan returns a ledger with a span that holds all records, or nil if the plan needs none. The last
 // records of a source and those of the spans are seldom of the same time.
 func oneSpan(plan *planner.Plan, batches []stream.Batch) *spans.Ledger {
-	if planner.Open(plan).Spans == nil {
+	if plan.Spans == nil {
 		return nil
 	}
 	span := &stream.Span{Start: math.MaxInt64, End: math.MinInt64, Kept: make([]stream.GroupValue, len(plan.Spec.Window.Spans.Keep))}

@@ -48,7 +48,7 @@ func (r *Rig) reach(ctx context.Context) ([]*Stage, error) {
 	for topics := slices.Sorted(maps.Keys(counts)); len(topics) > 0; topics = topics[1:] {
 		topic := topics[0]
 		for i, plan := range r.Plans {
-			if planner.Open(plan).Declares(topic) {
+			if plan.Declares(topic) {
 				if stages[i] == nil {
 					stages[i] = r.newStage(ctx, plan)
 				}
@@ -123,7 +123,7 @@ func (s *Stage) waitsForResults() bool {
 
 // start starts the worker. It makes a dead letter of every late or bad record, to name it.
 func (s *Stage) start() (err error) {
-	plan := planner.Open(s.Plan).With(func(size planner.Opened) {
+	plan := s.Plan.With(func(size *planner.Plan) {
 		size.Spec.OnError, size.Spec.Late, size.LettersAllLate = spec.OnErrorDeadLetter, spec.LateDeadLetter, true
 		if s.rig.Backlog {
 			size.Idle = 0

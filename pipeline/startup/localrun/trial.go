@@ -87,7 +87,7 @@ func (o *Outcome) Results() (n int) {
 // Run tries a plan. The error is a stream.Stop if the records would stop the pipeline for another
 // reason than on_error: fail. Any other error is a registry's.
 func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
-	lenient := planner.Open(plan).With(func(size planner.Opened) { size.Spec.OnError = spec.OnErrorDeadLetter })
+	lenient := plan.With(func(size *planner.Plan) { size.Spec.OnError = spec.OnErrorDeadLetter })
 	var ancient ancientTimes
 	in.Serde.Problems = &ancient
 	batches, err := decode(ctx, in)
@@ -103,7 +103,7 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 	witness := &stragglers{allowed: allowed, now: in.Now, newest: Newest{}, byTopic: o.Stragglers}
 	w, err := driveWitnessed(withAllResults(lenient), in.Now.UnixNano(), batches, witness, func(c *engine.Commit) {
 		o.take(c)
-		if !planner.Open(plan).LeavesOutResults() { // Otherwise, countLeftOut shows those that remain.
+		if !plan.LeavesOutResults() { // Otherwise, countLeftOut shows those that remain.
 			in.show(ctx, c.Results)
 		}
 	})
@@ -114,7 +114,7 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 	o.Symptoms = append(o.Symptoms, becameStrings(plan, batches)...)
 	converted := conversions.New(plan)
 	for i := range batches {
-		o.Symptoms = append(o.Symptoms, planner.Open(plan).CheckDismissed(&batches[i])...)
+		o.Symptoms = append(o.Symptoms, plan.CheckDismissed(&batches[i])...)
 		for _, c := range converted.Look(&batches[i]) {
 			o.Symptoms = append(o.Symptoms, c.Finding())
 		}

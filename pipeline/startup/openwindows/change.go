@@ -30,7 +30,7 @@ const usualRetention = 7 * 24 * time.Hour
 
 // OfChange returns what a change does to open windows. Short ones are always computed again.
 func OfChange(c Change) (all []Cost) {
-	z, w := size{Opened: planner.Open(c.Next)}, windows{sinks: c.Sinks}
+	z, w := size{Plan: c.Next}, windows{sinks: c.Sinks}
 	if !z.Snapshots.Enabled {
 		return nil
 	}
@@ -72,11 +72,11 @@ func OfChange(c Change) (all []Cost) {
 
 // OfSeries returns what a change does to the last samples of series.
 func OfSeries(c Change) []Cost {
-	old, z := planner.Open(c.Old), size{Opened: planner.Open(c.Next)}
+	old, z := c.Old, size{Plan: c.Next}
 	if !old.Carries || !z.Carries || old.CarryMark == z.CarryMark || c.Difference.KeepsSeries(c.KeepOpen) {
 		return nil
 	}
-	text := fmt.Sprintf("series start over with the open %s window, so %s", z.Spec.Window.Length(), startingOver(z.Opened))
+	text := fmt.Sprintf("series start over with the open %s window, so %s", z.Spec.Window.Length(), startingOver(z.Plan))
 	if c.Difference.KeepsSeries(true) {
 		text += ". With --keep-open-windows, the series continue from their last samples"
 	}

@@ -170,7 +170,7 @@ func (z size) deleted(topics []topic, reads func(string) bool) []Cost {
 func WarnOfLeavers(plan *planner.Plan, start Start) {
 	for i, p := range plan.Sizes() {
 		z := sizeAt(p, i, start.Positions)
-		topics := topicsOf(planner.Open(plan).Commits(i, start.Commits))
+		topics := topicsOf(plan.Commits(i, start.Commits))
 		for _, t := range topics {
 			sink, isShared := z.sharedSink(t)
 			if start.Reads(t.name) || !isShared || t.Largest == stream.None {

@@ -69,7 +69,7 @@ func Of(plan *planner.Plan, start Start) (all []Cost) {
 		} else {
 			z.shortest = plan.Spec.Window.Length()
 		}
-		commits := planner.Open(plan).Commits(i, start.Commits)
+		commits := plan.Commits(i, start.Commits)
 		all = slices.Concat(all, z.backdated(start.Now), z.fates(), z.skipped(), z.joiners(), z.young(), z.lacks(), z.unchecked(), z.series(), z.leavers(commits, start.Reads))
 		if !HasEndedRevisions(all) {
 			all = append(all, z.endedRevisions(commits, start)...)
@@ -118,14 +118,14 @@ func Skipped(plan *planner.Plan, positions []checkpoint.Position) string {
 
 // size is one window size with its positions.
 type size struct {
-	planner.Opened
+	*planner.Plan
 	positions []*checkpoint.Position
 	closed    map[string]int64 // by shard: the windows that end by then are written or skipped
 	shortest  string           // the length of the first size if this is a rollup, such as 1d
 }
 
 func sizeAt(p *planner.Plan, index int, positions []checkpoint.Position) size {
-	z := size{Opened: planner.Open(p), closed: map[string]int64{}}
+	z := size{Plan: p, closed: map[string]int64{}}
 	for i := range positions {
 		pos := positions[i].Sizes()[index]
 		z.positions = append(z.positions, pos)

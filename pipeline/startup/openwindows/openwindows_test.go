@@ -25,7 +25,7 @@ func at(month time.Month, day, hour int) int64 {
 func TestDates(t *testing.T) {
 	f := func(window string, closed, through int64, want string) {
 		t.Helper()
-		if got := (size{Opened: planner.Open(planOf(t, window))}).name(windows{closed: closed, through: through}); got != want {
+		if got := (size{Plan: planOf(t, window)}).name(windows{closed: closed, through: through}); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -62,7 +61,7 @@ func (z size) endedRevisions(commits map[stream.Partition]checkpoint.Committed, 
 
 // OfRevisions says from the two specs alone whether a change ends revisions. OfEdits does that for lookup tables.
 func OfRevisions(c Change) []Cost {
-	z := size{Opened: planner.Open(c.Next)}
+	z := size{Plan: c.Next}
 	w := windows{sinks: c.Sinks}
 	mayBeMixed := z.Snapshots.Enabled && c.Difference.KeepsWindows(c.KeepOpen) && c.Difference.FateIfContinued() == checkpoint.Mixed
 	switch {

@@ -38,7 +38,7 @@ func (z size) series() (all []Cost) {
 		}
 	}
 	if reset.exist() {
-		all = append(all, z.cost(finding.SeriesReset, reset, "series start over with %s, because %s. As a result, %s", z.name(reset), list(sorted(why)), startingOver(z.Opened)))
+		all = append(all, z.cost(finding.SeriesReset, reset, "series start over with %s, because %s. As a result, %s", z.name(reset), list(sorted(why)), startingOver(z.Plan)))
 	}
 	if results = sorted(results); begun.exist() {
 		all = append(all, note(z.cost(finding.ValuesMissing, begun, "%s %s %s at the first sample of each series, "+
@@ -49,7 +49,7 @@ func (z size) series() (all []Cost) {
 }
 
 // startingOver says what a plan's results lack if its series have no earlier samples.
-func startingOver(p planner.Opened) string {
+func startingOver(p *planner.Plan) string {
 	var effects []string
 	if functions := p.CarriedFunctions(); len(functions) > 0 {
 		effects = append(effects, list(functions)+verb(len(functions) == 1, " counts", " count")+" only from the next sample of each series")

@@ -118,7 +118,7 @@ func (z size) edits() []Cost {
 
 // OfEdits returns what the edits of some tables do to the series and the revisions of a pipeline.
 func OfEdits(plan *planner.Plan, edited []planner.UsedTable) (all []Cost) {
-	z := size{Opened: planner.Open(plan)}
+	z := size{Plan: plan}
 	undated := slices.DeleteFunc(slices.Clone(edited), planner.UsedTable.IsDated)
 	if len(undated) > 0 && z.Spec.Updates.Revise > 0 {
 		all = append(all, z.cost(finding.TableEndsRevisions, windows{}, "the edit of %s ends the revisions of all windows that "+
@@ -179,7 +179,7 @@ func OfBackdating(plan *planner.Plan, tables []planner.UsedTable, earliest, now 
 		return nil
 	}
 	for _, p := range plan.Sizes() {
-		z := size{Opened: planner.Open(p)}
+		z := size{Plan: p}
 		after := max(now-int64(z.Spec.Updates.Revise), earliest)
 		revisable := windows{closed: z.Pane(after), through: z.Pane(now - z.Grace)}
 		all = append(all, z.reachOfEdit(tables, revisable)...)

@@ -6,13 +6,12 @@ import (
 
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
 func TestLastSnapshots(t *testing.T) {
 	f := func(says string, savedAt ...int64) {
 		t.Helper()
-		z := size{Opened: planner.Open(planOf(t, "1mo"))}
+		z := size{Plan: planOf(t, "1mo")}
 		for _, written := range savedAt {
 			pos := &checkpoint.Position{Offset: 100, Snapshot: &checkpoint.Snapshot{}}
 			pos.Takeover = &checkpoint.Takeover{Changed: []string{specfields.HashTables}, Fate: checkpoint.OldTables}

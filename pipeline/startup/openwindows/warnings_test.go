@@ -8,7 +8,6 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/core/warned"
 )
@@ -28,7 +27,7 @@ func wantCosts(t *testing.T, window string, pos checkpoint.Position, ranges []wa
 	t.Helper()
 	plan := planOf(t, window)
 	for _, r := range ranges {
-		pos.Checkpoint.Warn(r, planner.Open(plan).Windows)
+		pos.Checkpoint.Warn(r, plan.Windows)
 	}
 	var got []string
 	for _, c := range Of(plan, Start{Positions: []checkpoint.Position{pos}}) {

@@ -30,7 +30,7 @@ func (c *check) reportMisfits(what string, err error, schemas [][]planner.Schema
 		c.warnOfMisfit(what, err)
 		return
 	}
-	absences := planner.Open(c.plan).Absences(bySource(schemas))
+	absences := c.plan.Absences(bySource(schemas))
 	for i, a := range absences {
 		if a.Similar != a.SimilarIfUnseen && !wasSeen(a) {
 			absences[i].Similar = a.SimilarIfUnseen
@@ -73,7 +73,7 @@ func (c *check) expectsKey(ctx context.Context) func(planner.Absence) bool {
 
 // acceptsRecent reports whether where accepts one of the last records of a source.
 func (c *check) acceptsRecent(ctx context.Context, source int) bool {
-	s := planner.Open(c.plan).Sources[source]
+	s := c.plan.Sources[source]
 	if s.Where == nil {
 		return true
 	}
@@ -97,7 +97,7 @@ func (c *check) acceptsRecent(ctx context.Context, source int) bool {
 
 // addRareSamples looks among the earlier records, which only aggrun plan has read, for the fields that the last ones lack.
 func (c *check) addRareSamples() {
-	for _, absent := range planner.Open(c.plan).Absences(bySource(c.samples)) {
+	for _, absent := range c.plan.Absences(bySource(c.samples)) {
 		if sample, ok := c.findSample(absent); ok {
 			c.samples[absent.Source] = append(c.samples[absent.Source], sample)
 		}

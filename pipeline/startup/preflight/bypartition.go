@@ -12,7 +12,6 @@ import (
 	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
 
@@ -139,7 +138,7 @@ func (c *check) dropExplainedResults(ctx context.Context, usable Topics) error {
 			delete(first, id.Topic)
 		}
 	}
-	beginTimes, err := planner.Open(c.plan).FindYoungTopics(first, bounds, logs)
+	beginTimes, err := c.plan.FindYoungTopics(first, bounds, logs)
 	if err != nil {
 		return err
 	}

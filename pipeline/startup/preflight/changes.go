@@ -20,7 +20,7 @@ import (
 // warnOfChanges warns once for each source.
 func (c *check) warnOfChanges(ctx context.Context, all Topics) {
 	for source, s := range c.plan.Spec.Sources {
-		sum, ok := planner.Open(c.plan).ChangeSum(source)
+		sum, ok := c.plan.ChangeSum(source)
 		if !ok || sum.Chooses && !sum.Subtracts {
 			continue
 		}

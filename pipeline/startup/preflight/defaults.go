@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format/codec"
 )
@@ -24,7 +23,7 @@ func (c *check) warnOfDefaults(ctx context.Context, all Topics) {
 		}
 		values := versions{newest: a.Schemas, older: func() []*codec.Schema { return olderValues(ctx, c, a) }}
 		keys := keyVersions(ctx, c, a)
-		err := planner.Open(c.plan).CheckDefaults(a.Source, func(path string) (string, bool) {
+		err := c.plan.CheckDefaults(a.Source, func(path string) (string, bool) {
 			if inKey, ok := strings.CutPrefix(path, stream.InKey); ok {
 				return keys.fallback(inKey)
 			}
@@ -82,7 +81,7 @@ func olderValues(ctx context.Context, c *check, a *Topic) []*codec.Schema {
 
 // keyVersions returns the versions of the subject of a topic's keys, if the spec reads keys.
 func keyVersions(ctx context.Context, c *check, a *Topic) (v versions) {
-	if !planner.Open(c.plan).Sources[a.Source].ReadsKey() {
+	if !c.plan.Sources[a.Source].ReadsKey() {
 		return v
 	}
 	if latest, _ := c.schemas.Latest(ctx, a.Source, a.Name+"-key"); latest != nil {

@@ -30,10 +30,10 @@ func (c *check) checkFields(ctx context.Context) error {
 		f := finding.New(finding.NameUnused, "Some names in fields, map, without, missing or exclude_fields have no effect")
 		c.warnAtEach(f.With("missing", err), err, spelling(err))
 	}
-	if err := planner.Open(c.plan).CheckExpected(bySource(latest)); err != nil {
+	if err := c.plan.CheckExpected(bySource(latest)); err != nil {
 		c.warnAtEach(finding.New(finding.UnexpectedValues, "A condition in expect does not fit the schema"), err, "")
 	}
-	if err := planner.Open(c.plan).UnreadLookups(); err != nil {
+	if err := c.plan.UnreadLookups(); err != nil {
 		c.warnAtEach(finding.New(finding.NameUnused, "A lookup table has no effect").Keyed("lookup"), err, "")
 	}
 	if c.plan.CheckFields(bySource(latest)) == nil {

@@ -54,7 +54,7 @@ func (c *check) changedTypes(ctx context.Context, a *Topic) (found []finding.Fin
 	if len(current) == 0 && a.registered != nil {
 		current = []usedSchema{{Schema: a.registered, name: "the latest schema"}}
 	}
-	takesArrays := planner.HasArrays(planner.Open(c.plan).Sources[a.Source])
+	takesArrays := planner.HasArrays(c.plan.Sources[a.Source])
 	if !takesArrays && !slices.ContainsFunc(current, usedSchema.hasNonNumbers) {
 		return nil // This saves a request for each version of the subject.
 	}

@@ -12,7 +12,7 @@ import (
 
 // checkHeaders warns of headers that the spec names, and none of the last records of new topics has.
 func checkHeaders(ctx context.Context, c *check, all Topics) {
-	for source, s := range planner.Open(c.plan).Sources {
+	for source, s := range c.plan.Sources {
 		wanted := s.Headers()
 		if len(wanted) == 0 {
 			continue
@@ -40,7 +40,7 @@ func checkHeaders(ctx context.Context, c *check, all Topics) {
 
 // isRareHeader reports whether nothing but its absence speaks against a header, by the rules of absent.go.
 func isRareHeader(ctx context.Context, c *check, source int, name string, seen []string) bool {
-	plan := planner.Open(c.plan)
+	plan := c.plan
 	isSimilar := func(other string) bool {
 		likeness := planner.LikenessOf(name, other)
 		return likeness == planner.Respelt || likeness == planner.Related && !plan.Sources[source].Mentions(stream.InHeader+other)

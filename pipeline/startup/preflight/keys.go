@@ -10,7 +10,7 @@ import (
 // topics do not have. It looks at the schemas of keys, and at the last keys. It ignores errors, since
 // the worker meets them again.
 func checkKeys(ctx context.Context, c *check, all Topics) {
-	plan := planner.Open(c.plan)
+	plan := c.plan
 	for source, s := range plan.Sources {
 		if !s.ReadsKey() {
 			continue

@@ -29,7 +29,7 @@ import (
 
 // warnOfTooManySamples warns of each window size that would keep too many, if one worker has all shards.
 func (c *check) warnOfTooManySamples(ctx context.Context, usable Topics) {
-	plan := planner.Open(c.plan)
+	plan := c.plan
 	names := plan.HeldFunctions()
 	if c.estimatesQuantiles() {
 		names = append(names, plan.ExactQuantiles())
@@ -54,7 +54,7 @@ func (c *check) warnOfTooManySamples(ctx context.Context, usable Topics) {
 		if values <= most {
 			continue
 		}
-		certain := certainValues(histories, planner.Open(size), length, pane)
+		certain := certainValues(histories, size, length, pane)
 		if certain > most {
 			values = certain
 		}
@@ -66,10 +66,10 @@ func (c *check) warnOfTooManySamples(ctx context.Context, usable Topics) {
 		}
 		var remedies string
 		if c.estimatesQuantiles() {
-			remedies += " " + planner.FewerExactQuantiles(planner.Open(size)) + "."
+			remedies += " " + planner.FewerExactQuantiles(size) + "."
 		}
 		if len(plan.HeldFunctions()) > 0 {
-			remedies += " " + sentence(planner.Open(size).FewerHeldSamples())
+			remedies += " " + sentence(size.FewerHeldSamples())
 		}
 		f := finding.New(finding.TooManySamples, "At the rate of recent records, %s needs about %s for %s, but max_samples is "+
 			"%s. They would take at least %s MB, and a single worker would pause a shard before the window ends.%s%s If several workers "+
@@ -94,13 +94,13 @@ func (c *check) warnOfTooManySamples(ctx context.Context, usable Topics) {
 // estimatesQuantiles reports whether the estimate includes exact quantiles. They are too common to delay every start for
 // them, and the spec does not say how long sessions and spans are.
 func (c *check) estimatesQuantiles() bool {
-	return planner.Open(c.plan).ExactQuantiles() != "" && c.Sample > 0 && c.plan.Spec.Window.Kind() == spec.KindClock
+	return c.plan.ExactQuantiles() != "" && c.Sample > 0 && c.plan.Spec.Window.Kind() == spec.KindClock
 }
 
 // certainValues returns the most values that a worker is certain to hold at once. When a partition ends, it holds those of
 // the partitions that end up to half a window earlier. One that ends before that releases its last windows once it is idle,
 // and whether that is soon enough depends on how fast the topics are read. If idle is off, these windows stay open.
-func certainValues(histories map[stream.Partition]*history, size planner.Opened, length, pane time.Duration) (most int64) {
+func certainValues(histories map[stream.Partition]*history, size *planner.Plan, length, pane time.Duration) (most int64) {
 	type ending struct{ at, inWindow, leftOpen int64 }
 	var endings []ending
 	for _, h := range histories {

@@ -47,7 +47,7 @@ func (c *check) findMisfitsAmong(ctx context.Context, topics Topics, source int)
 		}
 		return reason
 	}
-	hasWhere := planner.Open(c.plan).Sources[source].Where != nil
+	hasWhere := c.plan.Sources[source].Where != nil
 	for _, a := range topics {
 		reason := whyNoneFits(a.Schemas)
 		if reason == "" {
@@ -94,7 +94,7 @@ func (c *check) currentSchemasOf(ctx context.Context, a *Topic) []usedSchema {
 
 // findCutArrays notes the arrays that are longer than a range reaches. That may be meant.
 func (c *check) findCutArrays(ctx context.Context, all Topics) {
-	plan := planner.Open(c.plan)
+	plan := c.plan
 	for i, source := range c.plan.Spec.Sources {
 		if !planner.HasRanges(plan, i) {
 			continue
@@ -114,7 +114,7 @@ func (c *check) cutArraysOf(ctx context.Context, a *Topic, all Topics) (cuts []p
 	if len(a.Tail.Records) == 0 { // A schema file has none, and there is no registry to ask then.
 		return nil
 	}
-	plan := planner.Open(c.plan)
+	plan := c.plan
 	if c.isPlain(a) {
 		var leaves []stream.Leaf
 		for _, rec := range all.sampleOf(a) {

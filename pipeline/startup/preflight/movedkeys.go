@@ -3,7 +3,6 @@ package preflight
 import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
 
@@ -23,7 +22,7 @@ func (c *check) checkMovedKeys(all Topics) {
 				had, read = max(had, int(id.ID)+1), read || c.hasRead(id)
 			}
 		}
-		if err := planner.Open(c.plan).CheckPartitions(a.Name, had, len(a.Partitions)); err != nil && read {
+		if err := c.plan.CheckPartitions(a.Name, had, len(a.Partitions)); err != nil && read {
 			a.Err = withCode(finding.KeysMoved, "shard", &located{err})
 		}
 	}

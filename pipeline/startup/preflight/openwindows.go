@@ -23,7 +23,7 @@ func (c *check) locate(all Topics, logs cluster.Sampler) (positions []checkpoint
 	positions, err = c.plan.Locate(ids, commits, c.report.Origin, logs)
 	changed := slices.ContainsFunc(positions, func(pos checkpoint.Position) bool { return pos.Takeover != nil })
 	changed = changed || err == nil && openwindows.MayLackChecks(c.plan, positions)
-	if err != nil || !changed || c.State == nil || !planner.Open(c.plan).UsesState() {
+	if err != nil || !changed || c.State == nil || !c.plan.UsesState() {
 		return positions, false, err
 	}
 	with := &stateLog{Sampler: logs, from: c.State}
@@ -50,7 +50,7 @@ func (l *stateLog) Load(wanted []state.Pointer) (map[state.Pointer][][]byte, err
 
 // findCosts reports the costs of a start. If all windows are short, only those that matter are worth their lines.
 func (c *check) findCosts(start openwindows.Start) {
-	long := slices.ContainsFunc(c.plan.Sizes(), func(size *planner.Plan) bool { return planner.Open(size).Snapshots.Enabled })
+	long := slices.ContainsFunc(c.plan.Sizes(), func(size *planner.Plan) bool { return size.Snapshots.Enabled })
 	for _, k := range openwindows.Of(c.plan, start) {
 		matters := k.Code == finding.RecordsMissing || k.Code == finding.TableBackdated || k.NamesWarning
 		switch {

@@ -92,7 +92,7 @@ func contentOf(a *Topic) (content, error) {
 	return output, nil
 }
 
-func patterns(c *check, topic string) []string { return planner.Open(c.plan).Patterns(topic) }
+func patterns(c *check, topic string) []string { return c.plan.Patterns(topic) }
 
 func isResultSchema(s *codec.Schema) bool {
 	_, ok := s.Number("window_size")

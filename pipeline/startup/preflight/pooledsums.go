@@ -23,7 +23,7 @@ const largeFleet = 100
 
 // warnOfPooledSums looks at recent records. Like all estimates, it ignores errors.
 func (c *check) warnOfPooledSums(ctx context.Context, usable Topics) {
-	if len(c.plan.Spec.Without) == 0 || len(usable) == 0 || !planner.Open(c.plan).Sums() {
+	if len(c.plan.Spec.Without) == 0 || len(usable) == 0 || !c.plan.Sums() {
 		return
 	}
 	bySeries, err := planner.Compile(groupedBySeries(c.plan.Spec), planner.Options{})
@@ -90,10 +90,10 @@ func (c *check) sampleSeries(ctx context.Context, bySeries *planner.Plan, a *Top
 	trial := c.schemas.TrialOf(bySeries, slog.New(slog.DiscardHandler))
 	trial.Count = func(string) int { return max(len(a.Partitions), 1) }
 	decoder := trial.NewDecoder()
-	source := planner.Open(bySeries).Sources[a.Source]
+	source := bySeries.Sources[a.Source]
 	deriver := source.NewDeriver()
-	columns := planner.Open(bySeries).GroupByColumns(source)
-	plan := planner.Open(c.plan)
+	columns := bySeries.GroupByColumns(source)
+	plan := c.plan
 	kept := plan.GroupByColumns(plan.Sources[a.Source])
 	for _, rec := range recent {
 		b, ok := cluster.DecodeOne(ctx, decoder, rec)
@@ -144,8 +144,7 @@ func (s *seriesSample) add(values []stream.GroupValue, kept []planner.GroupColum
 // shareWindow reports whether two times are in one window of some size. Only windows by the clock can rule that out.
 func (s *seriesSample) shareWindow(earlier, later int64) bool {
 	return slices.ContainsFunc(s.plan.Sizes(), func(size *planner.Plan) bool {
-		p := planner.Open(size)
-		return size.Spec.Window.Kind() != spec.KindClock || later < p.LastEnd(p.Pane(earlier))
+		return size.Spec.Window.Kind() != spec.KindClock || later < size.LastEnd(size.Pane(earlier))
 	})
 }
 

@@ -57,7 +57,7 @@ func repeated(c *check, sinks map[string]*written) error {
 	if len(names) > 1 {
 		more = fmt.Sprintf(" The same applies to %s.", named("sink", names[1:]))
 	}
-	after := planner.Open(c.plan).EarliestOpenStart(last + int64(time.Millisecond) - 1)
+	after := c.plan.EarliestOpenStart(last + int64(time.Millisecond) - 1)
 	flags := fmt.Sprintf("--start with a time after its last result, such as `--start %s`", time.Unix(0, after).UTC().Format(time.RFC3339Nano))
 	if c.plan.Spec.Shard != spec.ShardPartition {
 		flags = "--resume-from-sink to continue after its results, or " + flags
@@ -134,7 +134,7 @@ func succeed(ctx context.Context, c *check, sinks map[string]*written) (ends map
 
 // isAtWork reports whether the writer of a sink is known to write it still.
 func isAtWork(ctx context.Context, c *check, w *written) bool {
-	if k := w.by.commit; k != nil && slices.Contains(k.Settings.Changed(planner.Open(c.plan).Settings), specfields.HashSink) {
+	if k := w.by.commit; k != nil && slices.Contains(k.Settings.Changed(c.plan.Settings), specfields.HashSink) {
 		return false
 	}
 	return w.by.group != "" && c.cluster.Reading(ctx, w.by.group, w.topics.Names())

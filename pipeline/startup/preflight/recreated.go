@@ -72,7 +72,7 @@ func FindRecreated(
 	if err != nil {
 		return Recreated{}, err
 	}
-	beginTimes, err := planner.Open(sizes[0]).FindRecreated(firstResults, bounds, log)
+	beginTimes, err := sizes[0].FindRecreated(firstResults, bounds, log)
 	return Recreated{BeginTimes: beginTimes, unread: unread}, err
 }
 
@@ -125,7 +125,7 @@ func FindYoung(
 	if err != nil {
 		return nil, err
 	}
-	return planner.Open(sizes[0]).FindYoungTopics(firstResults, bounds, log)
+	return sizes[0].FindYoungTopics(firstResults, bounds, log)
 }
 
 // topicsOfUntruncatedSinks returns the source topics of those sinks whose logs all begin at offset 0. The other sinks
@@ -164,7 +164,7 @@ func existingSinks(ctx context.Context, c Cluster, size *planner.Plan, topics []
 // an earlier one.
 func noteFirstResult(firstResults map[string]checkpoint.ResultWindow, topic string, size *planner.Plan, end int64) {
 	if known, ok := firstResults[topic]; !ok || end < known.End {
-		firstResults[topic] = checkpoint.ResultWindow{Start: planner.Open(size).EarliestOpenStart(end - 1), End: end}
+		firstResults[topic] = checkpoint.ResultWindow{Start: size.EarliestOpenStart(end - 1), End: end}
 	}
 }
 
@@ -175,7 +175,7 @@ func (c *check) noteRecreatedEarlier(ctx context.Context, usable Topics) error {
 	if err != nil {
 		return err
 	}
-	recreated, err := FindRecreated(ctx, c.cluster, planner.Open(c.plan).Alone(), bounds, logs)
+	recreated, err := FindRecreated(ctx, c.cluster, c.plan.Alone(), bounds, logs)
 	if err != nil {
 		return err
 	}
@@ -196,6 +196,6 @@ func (c *check) noteYoung(ctx context.Context, usable Topics) error {
 		return err
 	}
 	c.report.Origin.Checked = bounds
-	c.report.Origin.RecreatedEarlier, err = FindYoung(ctx, c.cluster, planner.Open(c.plan).Alone(), usable.Names(), bounds, logs)
+	c.report.Origin.RecreatedEarlier, err = FindYoung(ctx, c.cluster, c.plan.Alone(), usable.Names(), bounds, logs)
 	return err
 }

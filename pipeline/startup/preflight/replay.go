@@ -10,7 +10,6 @@ import (
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
 
@@ -20,7 +19,7 @@ import (
 // warnOfReplay warns of shards that have more than max_replay records in the newest size + grace of
 // time. It leaves out what this version of the pipeline has committed.
 func (c *check) warnOfReplay(ctx context.Context, all Topics, l cluster.Logs) {
-	if planner.Open(c.plan).Snapshots.Enabled {
+	if c.plan.Snapshots.Enabled {
 		return
 	}
 	all = all.where(func(a *Topic) bool { return !hasCheckpoint(c, a) })
@@ -38,7 +37,7 @@ func (c *check) warnOfReplay(ctx context.Context, all Topics, l cluster.Logs) {
 
 func hasCheckpoint(c *check, a *Topic) bool {
 	return slices.ContainsFunc(a.Partitions, func(id stream.Partition) bool {
-		commit := planner.Open(c.plan).Commits(0, cluster.Commits{id: c.report.Commits[id]})[id]
+		commit := c.plan.Commits(0, cluster.Commits{id: c.report.Commits[id]})[id]
 		k, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
 		return err == nil && k.Fingerprint == c.plan.Fingerprint
 	})

@@ -7,19 +7,18 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // checkRetention refuses topics whose records cannot be read a second time, unless snapshots replace them.
 func checkRetention(c *check, all Topics) {
-	forReplay, withSnapshots := planner.Open(c.plan).Retention()
+	forReplay, withSnapshots := c.plan.Retention()
 	replay, least := time.Duration(forReplay), time.Duration(withSnapshots)
-	within, plusWithin := time.Duration(planner.Open(c.plan).LongestWithin()), ""
+	within, plusWithin := time.Duration(c.plan.LongestWithin()), ""
 	if within > 0 {
 		plusWithin = " + unique.within"
 	}
-	forWait := time.Duration(planner.Open(c.plan).WaitRetention())
+	forWait := time.Duration(c.plan.WaitRetention())
 	expiring := map[string]int64{}
 	for _, a := range all {
 		kept, setting := a.Settings.Whole()

@@ -18,7 +18,7 @@ import (
 func (c *check) eachSize(all Topics, run func(usable Topics) error) error {
 	whole := c.plan
 	defer c.become(whole)
-	for i, size := range planner.Open(whole).Alone() {
+	for i, size := range whole.Alone() {
 		c.become(size)
 		known := map[*Topic]int{}
 		for _, a := range all {
@@ -64,7 +64,7 @@ func ofRollup(name string, errs, known []error) (named []error) {
 // checkAdded finds the last results in the sinks of rollups that the group's commits lack, whoever wrote them.
 // A pipeline that has computed the same windows must have stopped, or both would write them.
 func (c *check) checkAdded(ctx context.Context, all Topics) error {
-	added := planner.Open(c.plan).Added(c.commitsOf(all))
+	added := c.plan.Added(c.commitsOf(all))
 	if len(added) == 0 {
 		return nil
 	}

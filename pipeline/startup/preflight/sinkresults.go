@@ -73,7 +73,7 @@ func number(v any) (f float64) {
 // to a millisecond.
 func sameWindow(c *check, r *kgo.Record, result sinkResult) (end int64, ok bool) {
 	const ms = int64(time.Millisecond)
-	windows := planner.Open(c.plan).Windows
+	windows := c.plan.Windows
 	end = cluster.Closes(r, result.middle, result.size)
 	if c.plan.Spec.Window.Spans != nil { // a span may have any length
 		return end, true
@@ -89,7 +89,7 @@ func sameWindow(c *check, r *kgo.Record, result sinkResult) (end int64, ok bool)
 func sameGroups(c *check, r *kgo.Record, result sinkResult) bool {
 	var values []json.RawMessage
 	_ = json.Unmarshal(r.Key, &values) // then it has no group
-	groups := planner.Open(c.plan).ResultGroups()
+	groups := c.plan.ResultGroups()
 	return len(values) == len(groups) && !slices.ContainsFunc(groups, func(g stream.GroupField) bool {
 		_, has := result.fields[g.Name]
 		return result.fields != nil && !has
@@ -101,7 +101,7 @@ func sameGroups(c *check, r *kgo.Record, result sinkResult) bool {
 // are those with operations; nil if they are not known.
 func sameValues(c *check, result sinkResult, fields []stream.Field) bool {
 	const always = 3 // time, window_size and count
-	naming := planner.Open(c.plan).Naming
+	naming := c.plan.Naming
 	computes := func(name string) bool {
 		_, taken := naming.Taken[name]
 		fitting, _ := planner.ResultOperation(c.plan, name)

@@ -13,11 +13,10 @@ import (
 
 // SliceWarnings returns the warnings about a pipeline whose where depends on hash. loaded has all pipelines of its spec.
 func SliceWarnings(plan *planner.Plan, loaded []*planner.Plan) (found []finding.Finding) {
-	p := planner.Open(plan)
 	var first planner.Slicing // of the first source that follows the groups
 	isSlice := false
-	for i, source := range p.Spec.Sources {
-		slicing := p.SlicingOf(i)
+	for i, source := range plan.Spec.Sources {
+		slicing := plan.SlicingOf(i)
 		isSlice = isSlice || slicing.Hashes
 		at := source.Path + ".where"
 		switch {
@@ -25,27 +24,27 @@ func SliceWarnings(plan *planner.Plan, loaded []*planner.Plan) (found []finding.
 		case slicing.Splitting != "":
 			f := finding.New(finding.SliceSplitsGroups, "The records of one group can differ in %s, so this pipeline gets "+
 				"only some of them, and each slice writes its own partial result for the group. Unless you want a sample "+
-				"of the records, %s.", slicing.Splitting, sliceCure(p, slicing))
-			found = append(found, f.At(p.Spec, at).Keyed(at, slicing.Splitting))
+				"of the records, %s.", slicing.Splitting, sliceCure(plan, slicing))
+			found = append(found, f.At(plan.Spec, at).Keyed(at, slicing.Splitting))
 		case !first.Hashes:
 			first = slicing
-		case p.OneSink() && !slices.Contains(p.Spec.GroupBy, "$topic") && !slices.Equal(first.Basis, slicing.Basis):
+		case plan.OneSink() && !slices.Contains(plan.Spec.GroupBy, "$topic") && !slices.Equal(first.Basis, slicing.Basis):
 			f := finding.New(finding.SliceSplitsGroups, "This source is sliced by %s, but an earlier one by %s, so a group "+
 				"with records in both can get a partial result in two slices. Hash the same values in every source.",
 				strings.Join(slicing.Basis, ", "), strings.Join(first.Basis, ", "))
-			found = append(found, f.At(p.Spec, at))
+			found = append(found, f.At(plan.Spec, at))
 		}
 	}
-	if isSlice && p.TopBy != nil && !p.SlicesKeepRankings() && !isRankedAgain(p, loaded) {
+	if isSlice && plan.TopBy != nil && !plan.SlicesKeepRankings() && !isRankedAgain(plan, loaded) {
 		f := finding.New(finding.TopInSlice, "The setting top ranks only the groups of this slice, so the slices together "+
-			"write more than the top %d of %s.", p.Spec.Top.N, rankingAndCure(p))
-		found = append(found, f.At(p.Spec, "top").Keyed())
+			"write more than the top %d of %s.", plan.Spec.Top.N, rankingAndCure(plan))
+		found = append(found, f.At(plan.Spec, "top").Keyed())
 	}
 	return found
 }
 
 // rankingAndCure names what top is meant to rank, and says how to get that ranking from slices.
-func rankingAndCure(p planner.Opened) string {
+func rankingAndCure(p *planner.Plan) string {
 	const secondStage = "a second stage that reads the sinks of all slices and applies top again"
 	per := strings.Join(p.Spec.Top.Per, " and ")
 	if per == "" {
@@ -55,7 +54,7 @@ func rankingAndCure(p planner.Opened) string {
 }
 
 // sliceCure says what to hash instead.
-func sliceCure(p planner.Opened, slicing planner.Slicing) string {
+func sliceCure(p *planner.Plan, slicing planner.Slicing) string {
 	switch {
 	case slicing.Whole != "":
 		return "use " + slicing.Whole + " in every slice"
@@ -69,8 +68,8 @@ func sliceCure(p planner.Opened, slicing planner.Slicing) string {
 
 // isRankedAgain reports whether a second stage applies top to the results of a slice. The winners of all groups are
 // among those of the slices, so that is right.
-func isRankedAgain(slice planner.Opened, loaded []*planner.Plan) bool {
+func isRankedAgain(slice *planner.Plan, loaded []*planner.Plan) bool {
 	return slices.ContainsFunc(loaded, func(reader *planner.Plan) bool {
-		return planner.Open(reader).TopBy != nil && slices.ContainsFunc(reader.Exact(), slice.WritesResults)
+		return reader.TopBy != nil && slices.ContainsFunc(reader.Exact(), slice.WritesResults)
 	})
 }

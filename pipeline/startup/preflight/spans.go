@@ -27,7 +27,7 @@ import (
 
 // checkSpans refuses a start if the spans cannot be read, and gives the topics the types of window.keep.
 func (c *check) checkSpans(ctx context.Context, all Topics) error {
-	plan := planner.Open(c.plan).Spans
+	plan := c.plan.Spans
 	if plan == nil || len(all) == 0 {
 		return nil
 	}

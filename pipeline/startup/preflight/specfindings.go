@@ -19,7 +19,7 @@ import (
 // and StageFields, because plan and the worker combine those with what the topics show.
 func SpecFindings(plan *planner.Plan, loaded []*planner.Plan) []finding.Finding {
 	return slices.Concat(TableWarnings(plan), planner.PriceWarnings(plan), SliceWarnings(plan, loaded),
-		ExpressionFindings(plan), ignoredSettings(planner.Open(plan)), ignoredZones(planner.Open(plan)), ambiguousFiles(plan.Spec),
+		ExpressionFindings(plan), ignoredSettings(plan), ignoredZones(plan), ambiguousFiles(plan.Spec),
 		weeksInDays(plan.Spec))
 }
 
@@ -82,17 +82,16 @@ func negationWarnings(plan *planner.Plan) (found []finding.Finding) {
 
 // expectWarnings returns the warnings about conditions in source.expect that never see the rows which they are meant to catch.
 func expectWarnings(plan *planner.Plan) (found []finding.Finding) {
-	p := planner.Open(plan)
-	for _, source := range p.Sources {
+	for _, source := range plan.Sources {
 		where := source.Spec.Path + ".where"
-		for _, u := range p.UncaughtIn(source) {
+		for _, u := range plan.UncaughtIn(source) {
 			const cause = "This expectation cannot catch a missing %s, because where drops such rows first. " +
 				"To count them and mark their results, "
-			f := finding.New(finding.SettingIgnored, cause+"remove where.", u.Name).Advising(p.Spec.Advise(advice.Remove(where)))
+			f := finding.New(finding.SettingIgnored, cause+"remove where.", u.Name).Advising(plan.Spec.Advise(advice.Remove(where)))
 			if u.Where != "" {
-				f = finding.New(finding.SettingIgnored, cause+"write %s.", u.Name, p.Spec.Advise(advice.Set(where, u.Where)))
+				f = finding.New(finding.SettingIgnored, cause+"write %s.", u.Name, plan.Spec.Advise(advice.Set(where, u.Where)))
 			}
-			found = append(found, f.At(p.Spec, u.Path).Keyed(u.Path, u.Name))
+			found = append(found, f.At(plan.Spec, u.Path).Keyed(u.Path, u.Name))
 		}
 	}
 	return found
@@ -100,7 +99,7 @@ func expectWarnings(plan *planner.Plan) (found []finding.Finding) {
 
 // extractNotes returns the notes about calls of extract that lose what a later group of their pattern has matched.
 func extractNotes(plan *planner.Plan) (found []finding.Finding) {
-	planner.Open(plan).EachPart(func(path string, part expression.Part) {
+	plan.EachPart(func(path string, part expression.Part) {
 		if !part.IgnoresGroups() {
 			return
 		}
@@ -125,7 +124,7 @@ type moot struct {
 }
 
 // ignoredSettings finds the settings that the rest of the spec makes moot.
-func ignoredSettings(plan planner.Opened) (found []finding.Finding) {
+func ignoredSettings(plan *planner.Plan) (found []finding.Finding) {
 	const noOperations, noCreate = "it applies only to operations", "it applies only to topics that aggrun creates, and sink.create is false"
 	p := plan.Spec
 	bare := len(p.Operations) == 0
@@ -167,7 +166,7 @@ func ignoredSettings(plan planner.Opened) (found []finding.Finding) {
 }
 
 // ignoredZones warns of a time zone beside a time that is derived with epoch.
-func ignoredZones(plan planner.Opened) (found []finding.Finding) {
+func ignoredZones(plan *planner.Plan) (found []finding.Finding) {
 	check := func(path string, s *planner.Source) {
 		if planner.TimeIsFromEpoch(s) && s.Spec.Time.Timezone != nil {
 			found = append(found, Ignored(plan.Spec, path+".timezone", "derived field %s is a Unix time, and epoch "+
@@ -179,16 +178,16 @@ func ignoredZones(plan planner.Opened) (found []finding.Finding) {
 		check(s.Spec.Path+".time", s)
 	}
 	if spans := plan.Spans; spans != nil {
-		check("window.start", planner.Open(spans.Start).Sources[0])
-		check("window.end", planner.Open(spans.End).Sources[0])
+		check("window.start", spans.Start.Sources[0])
+		check("window.end", spans.End.Sources[0])
 	}
 	return found
 }
 
-func hasPartials(size *planner.Plan) bool { return planner.Open(size).PartialEvery() > 0 }
+func hasPartials(size *planner.Plan) bool { return size.PartialEvery() > 0 }
 
 // KeepsSamples reports whether max_samples limits anything.
-func KeepsSamples(plan planner.Opened) bool {
+func KeepsSamples(plan *planner.Plan) bool {
 	return plan.ExactQuantiles() != "" || len(plan.ListFunctions()) > 0 || plan.Carries || plan.FollowsInside || plan.LongestWithin() > 0
 }
 

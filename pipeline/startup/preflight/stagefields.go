@@ -47,7 +47,7 @@ func FieldWarnings(reader *planner.Plan, loaded []*planner.Plan) (found []findin
 // Unwritten returns the places where a pipeline names a field that the results which it reads cannot have.
 func (s StageFields) Unwritten(reader *planner.Plan) []UnwrittenField {
 	found := slices.Concat(s.inRecords(reader), s.inHaving(reader))
-	if spans := planner.Open(reader).Spans; spans != nil {
+	if spans := reader.Spans; spans != nil {
 		for _, u := range slices.Concat(s.inRecords(spans.Start), s.inRecords(spans.End)) {
 			isRepeat := func(other UnwrittenField) bool { return other.Pos == u.Pos && other.Name == u.Name }
 			if !slices.ContainsFunc(found, isRepeat) { // The readers of the start and the end share most settings.
@@ -61,11 +61,11 @@ func (s StageFields) Unwritten(reader *planner.Plan) []UnwrittenField {
 // inRecords checks the names that refer to the records of a source.
 func (s StageFields) inRecords(reader *planner.Plan) (found []UnwrittenField) {
 	inputs := s.inputs(reader, nil)
-	for _, u := range planner.Open(reader).Unwritten(inputs) {
+	for _, u := range reader.Unwritten(inputs) {
 		writers := s.writerNames(reader.Spec.Sources[u.Source])
 		lead := "Pipeline " + reader.Spec.Name + " reads " + u.Path + ", which " + strings.Join(writers, " and ") +
 			words.Choose(len(writers), " does", " do") + " not write"
-		source := planner.Open(reader).Sources[u.Source]
+		source := reader.Sources[u.Source]
 		var f finding.Finding
 		switch {
 		case u.Column != "":
@@ -85,8 +85,7 @@ func (s StageFields) inRecords(reader *planner.Plan) (found []UnwrittenField) {
 // inHaving checks the results of operations that having and top.by name, such as max_total. Compile has to accept any
 // such name if the source does not list its fields.
 func (s StageFields) inHaving(reader *planner.Plan) (found []UnwrittenField) {
-	plan := planner.Open(reader)
-	if !plan.LeavesOutResults() {
+	if !reader.LeavesOutResults() {
 		return nil
 	}
 	inputs := s.inputs(reader, nil)
@@ -98,8 +97,8 @@ func (s StageFields) inHaving(reader *planner.Plan) (found []UnwrittenField) {
 		writers = append(writers, s.writerNames(source)...)
 	}
 	slices.Sort(writers)
-	own := plan.ResultFields("", inputs.Complete)
-	for _, e := range plan.ResultExpressions() {
+	own := reader.ResultFields("", inputs.Complete)
+	for _, e := range reader.ResultExpressions() {
 		var reported []string
 		for _, read := range e.Reads {
 			isUnwritten := read.Part == planner.PartOperation && !own.MayCompute(read.Name)
@@ -109,7 +108,7 @@ func (s StageFields) inHaving(reader *planner.Plan) (found []UnwrittenField) {
 			reported = append(reported, read.Name)
 			f := finding.New(finding.FieldInUse, "Pipeline %s uses %s in %s, but its operations give no such result for "+
 				"the fields of %s%s Check the field name in both pipelines.", reader.Spec.Name, read.Name, e.Path,
-				strings.Join(slices.Compact(writers), " and "), alternatives(plan.Sources[0], read.Name, own.All()))
+				strings.Join(slices.Compact(writers), " and "), alternatives(reader.Sources[0], read.Name, own.All()))
 			found = append(found, unwrittenAt(f, reader, read.Name, reader.Spec.ErrorAt(e.Path, read.Offset, "")))
 		}
 	}
@@ -159,7 +158,7 @@ func (s StageFields) inputs(reader *planner.Plan, later []*planner.Plan) planner
 
 // fieldsOf returns the fields that a pipeline writes to a topic.
 func (s StageFields) fieldsOf(topic string, writer *planner.Plan, later []*planner.Plan) planner.ResultFields {
-	fields := planner.Open(writer).ResultFields(topic, s.inputs(writer, later).Complete)
+	fields := writer.ResultFields(topic, s.inputs(writer, later).Complete)
 	if s.FromSchemas == nil || len(stages.ResultWriters(topic, s.Loaded)) > 1 {
 		return fields
 	}

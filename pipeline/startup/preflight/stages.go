@@ -113,7 +113,7 @@ func Disorder(link stages.Link) string {
 // movesOnWithout reports whether one of a reader's other topics can close the windows of a topic that has paused.
 func movesOnWithout(reader *planner.Plan, topic string, all []string) bool {
 	sharesSink := func(other string) bool { return other != topic && reader.Sink(other) == reader.Sink(topic) }
-	return reader.Spec.Idle != 0 && !planner.Open(reader).ByPartition() && slices.ContainsFunc(all, sharesSink)
+	return reader.Spec.Idle != 0 && !reader.ByPartition() && slices.ContainsFunc(all, sharesSink)
 }
 
 // timeIsInOrder reports whether the event times that the reader takes from one shard's results never go back into a
@@ -173,7 +173,7 @@ func timeFields(link stages.Link) []string {
 // window_end() * 1000 does, or is named after it. It returns "" for any other aggregate with a single call, and the name
 // itself for all other fields.
 func meaningOf(field string, writer *planner.Plan) string {
-	for i, a := range planner.Open(writer).Aggregates {
+	for i, a := range writer.Aggregates {
 		tree, calls := planner.FormulaOf(a)
 		if writer.Spec.Aggregates[i].Name != field || len(calls) != 1 {
 			continue

@@ -20,7 +20,7 @@ type updatesWriter struct {
 }
 
 func updatesWriterOf(p *planner.Plan) updatesWriter {
-	return updatesWriter{name: p.Spec.Name, revises: p.Spec.Updates.Revise > 0, byPartition: planner.Open(p).ByPartition()}
+	return updatesWriter{name: p.Spec.Name, revises: p.Spec.Updates.Revise > 0, byPartition: p.ByPartition()}
 }
 
 // updatesFindings returns at most one warning, because reading the sink is the cure for both.
@@ -38,9 +38,9 @@ func countedUpdates(reader *planner.Plan, topic string, revises bool) []finding.
 	source, _ := reader.SourceOf(topic)
 	s := reader.Spec.Sources[source]
 	readsStatus := slices.ContainsFunc(reader.Named(source), func(f planner.NamedField) bool { return f.Path == stream.StatusField })
-	where := planner.FilterOf(planner.Open(reader).Sources[source])
+	where := planner.FilterOf(reader.Sources[source])
 	keepsRevised := revises && slices.Contains(unequalTo(where, `"partial"`), stream.StatusField) && unequalTo(where, `"revised"`) == nil
-	counting := planner.Open(reader).CountingFunctions()
+	counting := reader.CountingFunctions()
 	if len(counting) == 0 || readsStatus && !keepsRevised {
 		return nil
 	}

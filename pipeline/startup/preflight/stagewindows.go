@@ -19,14 +19,14 @@ import (
 // SummedLinks returns the topics whose results a pipeline adds up, with their writers. Unlike stages.Links, it includes
 // updates topics, and does not look for obstacles.
 func SummedLinks(reader *planner.Plan, loaded []*planner.Plan) (links []stages.Link) {
-	if !planner.Open(reader).Sums() {
+	if !reader.Sums() {
 		return nil
 	}
 	for _, topic := range reader.Exact() {
 		source, _ := reader.SourceOf(topic)
 		for _, writer := range stages.ResultWriters(topic, loaded) {
 			fields := StageFields{Loaded: loaded}.fieldsOf(topic, writer, nil)
-			if planner.Open(reader).SumsFieldOf(source, fields) {
+			if reader.SumsFieldOf(source, fields) {
 				links = append(links, stages.Link{Topic: topic, Reader: reader, Writer: writer})
 			}
 		}
@@ -38,7 +38,7 @@ func SummedLinks(reader *planner.Plan, loaded []*planner.Plan) (links []stages.L
 func WindowWarnings(reader *planner.Plan, loaded []*planner.Plan) (found []finding.Finding) {
 	for _, link := range SummedLinks(reader, loaded) {
 		for _, size := range reader.Sizes() {
-			if f, isMisaligned := misalignment(link, planner.Open(size), time.Now()); isMisaligned {
+			if f, isMisaligned := misalignment(link, size, time.Now()); isMisaligned {
 				found = append(found, f.On(link.Topic).At(reader.Spec, "window"))
 				break
 			}
@@ -48,7 +48,7 @@ func WindowWarnings(reader *planner.Plan, loaded []*planner.Plan) (found []findi
 }
 
 // misalignment compares the windows of a link's writer with one window size of its reader.
-func misalignment(link stages.Link, outer planner.Opened, now time.Time) (_ finding.Finding, isMisaligned bool) {
+func misalignment(link stages.Link, outer *planner.Plan, now time.Time) (_ finding.Finding, isMisaligned bool) {
 	inner := link.Size()
 	if inner.Spec.Window.Kind() != spec.KindClock || !isTimedByWindow(link) {
 		return finding.Finding{}, false

@@ -80,7 +80,7 @@ func replaced(c *check, usable Topics) (deployed *checkpoint.Checkpoint) {
 		k, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
 		switch {
 		case err != nil:
-		case !checkpoint.TakesOtherRecords(&k, c.plan.Fingerprint, planner.Open(c.plan).Settings):
+		case !checkpoint.TakesOtherRecords(&k, c.plan.Fingerprint, c.plan.Settings):
 			return nil
 		case deployed == nil || k.Closed > deployed.Closed:
 			deployed = &k

@@ -82,7 +82,7 @@ func hasNewStart(c *check, usable Topics) (differs bool) {
 	for _, commit := range c.commitsOf(usable) {
 		switch k, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset); {
 		case err != nil || k.Start == 0:
-		case k.Start == planner.Open(c.plan).Start:
+		case k.Start == c.plan.Start:
 			return false
 		default:
 			differs = true

@@ -23,9 +23,9 @@ const leastStateRetention = 48 * time.Hour
 // checkState checks the state topic of a pipeline that cannot run without it. If only some of its topics
 // need it, these are excluded, and do not hold up the others.
 func (c *check) checkState(ctx context.Context) error {
-	usable, carries := c.report.Topics.Usable(), planner.Open(c.plan).Carries
+	usable, carries := c.report.Topics.Usable(), c.plan.Carries
 	expiring := usable.where(func(a *Topic) bool { return a.Expires > 0 })
-	if c.Backfill || !planner.Open(c.plan).UsesState() {
+	if c.Backfill || !c.plan.UsesState() {
 		return nil
 	}
 	if _, err := c.commits(ctx); err != nil { // first, so that what they point to is within the offsets found below

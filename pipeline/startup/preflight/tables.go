@@ -11,7 +11,7 @@ import (
 
 // TableWarnings returns the warnings and notes about the files of a plan's lookups. They need no cluster.
 func TableWarnings(plan *planner.Plan) (found []finding.Finding) {
-	for _, source := range planner.Open(plan).Sources {
+	for _, source := range plan.Sources {
 		for _, l := range source.Lookups {
 			warn := func(code finding.Code, d lookup.Doubt) {
 				f := finding.New(code, "Line %d of the lookup table %s may be misread. %s.", d.Line, l.Spec.File, d.Msg)

@@ -21,7 +21,7 @@ func (c *check) warnOfTextParts(ctx context.Context) {
 		if source.Format != spec.FormatText {
 			continue
 		}
-		for _, part := range planner.Open(c.plan).ReadFields(i) {
+		for _, part := range c.plan.ReadFields(i) {
 			if !part.IsTextPart() || part.Optional {
 				continue
 			}
@@ -49,7 +49,7 @@ func (c *check) warnOfTextParts(ctx context.Context) {
 
 // lineWithout returns a recent line that needs a part, if none of those lines has it. Otherwise it returns nil.
 func (c *check) lineWithout(ctx context.Context, source int, part *planner.ReadField) (line *kgo.Record) {
-	deriver := planner.Open(c.plan).Sources[source].NewDeriver()
+	deriver := c.plan.Sources[source].NewDeriver()
 	all := c.report.Topics.Usable().where(func(a *Topic) bool { return a.Source == source })
 	for _, a := range all {
 		decoder := c.decoder(a)

@@ -5,7 +5,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/spec"
@@ -21,7 +20,7 @@ func (c *check) warnOfShifts(ctx context.Context, all Topics) {
 		}
 		if shift := c.shiftOf(ctx, a); shift.By != 0 {
 			told[a.Source] = true
-			plan := planner.Open(c.plan)
+			plan := c.plan
 			f := finding.New(finding.TimesShifted, "Topic %s may use another time zone. %s",
 				a.Name, sentence(plan.DescribeShift(plan.Sources[a.Source], &shift)))
 			c.warn(c.source(a).Path+".time", f.On(a.Name))

@@ -54,7 +54,7 @@ func logTaken(c *check, all Topics) {
 		for _, schema := range a.Schemas {
 			schemas = append(schemas, schema)
 		}
-		taken := planner.Open(c.plan).Taken(a.Source, schemas...)
+		taken := c.plan.Taken(a.Source, schemas...)
 		if len(taken) == 0 {
 			bare = append(bare, a.Name)
 			continue

@@ -8,7 +8,6 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/core/unique"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -18,7 +17,7 @@ import (
 
 // checkUnique warns of repeats that unique would not find, and says how much it has to remember.
 func (c *check) checkUnique(ctx context.Context, all Topics) {
-	plan := planner.Open(c.plan)
+	plan := c.plan
 	all = all.where(func(a *Topic) bool { return plan.Sources[a.Source].Unique.Enabled() })
 	if len(all) == 0 {
 		return
@@ -46,7 +45,7 @@ func (c *check) sampleIdentities(ctx context.Context, a *Topic) (s identitySampl
 		record *kgo.Record
 		at     int64
 	}
-	source, decoder, seen := planner.Open(c.plan).Sources[a.Source], c.decoder(a), map[unique.ID]place{}
+	source, decoder, seen := c.plan.Sources[a.Source], c.decoder(a), map[unique.ID]place{}
 	deriver := source.NewDeriver()
 	for _, rec := range a.Tail.Records {
 		b, ok := cluster.DecodeOne(ctx, decoder, rec)
@@ -112,7 +111,7 @@ func (c *check) tellRemembered(n int64, path string) {
 	const bytesEach = 2 * 32 // tables are half full
 	megabytes := megabytesOf(n * bytesEach)
 	attrs := []any{"identities", n, "megabytes", megabytes}
-	switch most := planner.Open(c.plan).MaxSamples; {
+	switch most := c.plan.MaxSamples; {
 	case n*unique.Values > most:
 		f := finding.New(finding.UniqueTooLarge, "At the rate of recent records, deduplication has to keep about %s in "+
 			"memory (%d MB). They count as %s, but max_samples allows one worker only %s, so a shard may be paused. "+

@@ -8,7 +8,6 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 )
@@ -69,7 +68,7 @@ func (c *check) findUnreadable(ctx context.Context, positions []checkpoint.Posit
 			tried.From = met.Offset
 		case tried.From >= tried.To:
 			continue
-		case !c.plan.Spec.Sources[source].NeedsRegistry() && !(thorough && planner.Open(c.plan).Sources[source].ReadsKey()):
+		case !c.plan.Spec.Sources[source].NeedsRegistry() && !(thorough && c.plan.Sources[source].ReadsKey()):
 			// At most its keys have schemas, which are left to the worker unless a loss has to be accepted now.
 			continue
 		}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
 // This file checks what updates need.
@@ -15,7 +14,7 @@ func (c *check) forOutputs(all Topics, run func(usable Topics)) {
 	c.forSizes(all, func(usable Topics) {
 		size := c.plan
 		if run(usable); size.Spec.Updates.Enabled() {
-			c.become(planner.Open(size).Companion())
+			c.become(size.Companion())
 			run(usable.Usable().where(func(a *Topic) bool { return !a.spoilsSink }))
 			c.become(size)
 		}
@@ -26,7 +25,7 @@ func (c *check) forOutputs(all Topics, run func(usable Topics)) {
 // too old to be revised.
 func (c *check) warnOfUnrevised(all Topics) {
 	p, what := &c.plan.Spec, "updates.revise plus the window"
-	within := time.Duration(planner.Open(c.plan).LongestWithin())
+	within := time.Duration(c.plan.LongestWithin())
 	if within > 0 {
 		what += " and unique.within"
 	}

@@ -113,7 +113,7 @@ func judge(ctx context.Context, c *check, w *written, r *kgo.Record) (same bool,
 // sameRecords reports whether a result with a key may be of the records that the plan takes from topics.
 // Another where does not rule that out, since a rename may come with any change.
 func sameRecords(c *check, by *writer, key string, topics Topics) bool {
-	grouped, oneSink := len(c.plan.Spec.Keys()) > 0, planner.Open(c.plan).OneSink()
+	grouped, oneSink := len(c.plan.Spec.Keys()) > 0, c.plan.OneSink()
 	namesTopic := by.id != "" && !grouped && key != by.id
 	if namesTopic && !topics.Has(key) {
 		return false

@@ -7,7 +7,6 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/verify/allowance"
 	"github.com/aggrun/aggrun/spec"
@@ -157,8 +156,8 @@ func (r *revisionsJudge) checkBasis(j *sizeJudge, l *shardModel, s *session, rev
 
 // checkHistory asks which windows of a pass have lost records, as its backfill would, and judges the answer.
 func (r *revisionsJudge) checkHistory(j *sizeJudge, l *shardModel, s *session, revision engine.Revision) {
-	plan := planner.Open(s.plan.Sizes()[revision.Size])
-	commits := planner.Open(s.plan).Commits(revision.Size, r.w.committed())
+	plan := s.plan.Sizes()[revision.Size]
+	commits := s.plan.Commits(revision.Size, r.w.committed())
 	view := j.view(s)
 	c := cut{wanted: revision.After}
 	var ids []stream.Partition

@@ -45,7 +45,7 @@ func (s *script) rolledOut() *script {
 func (s *script) compile() (*planner.Plan, error) {
 	options := planner.Options{Results: s.language.results, Offsets: s.offsets, Cells: s.cells}
 	if s.snapshots != nil && s.snapshots.identified() {
-		options = planner.WithSnapshots(options)
+		options.Snapshots = true
 	}
 	plan, err := planner.Compile(s.spec, options)
 	return s.snapshots.enable(s.repeating.shorten(plan)), err

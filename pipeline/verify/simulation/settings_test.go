@@ -3,7 +3,6 @@ package simulation
 import (
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -39,7 +38,7 @@ func (s *script) changeSettings(d dice) {
 	plans := s.plans()
 	for i, p := range []*spec.Pipeline{&s.spec, s.next} {
 		p.Updates = spec.Updates{Every: pick[time.Duration](d, 0, 0, 400, 1000) * time.Millisecond}
-		if !planner.Open(plans[i]).Carries { // The spec refuses revise with a carry.
+		if !plans[i].Carries { // The spec refuses revise with a carry.
 			p.Updates.Revise = pick[time.Duration](d, 0, 0, 4, 10, 30, 3600) * time.Second
 		}
 		if p.Updates != (spec.Updates{}) {

@@ -53,7 +53,7 @@ func (n *snapshotting) enable(plan *planner.Plan) *planner.Plan {
 	if n == nil || plan == nil {
 		return plan
 	}
-	return planner.Open(plan).With(func(p planner.Opened) {
+	return plan.With(func(p *planner.Plan) {
 		p.Snapshots.Enabled, p.Snapshots.First, p.Snapshots.Next, p.Snapshots.Gap = true, n.records, n.records, 2*sec
 	})
 }
@@ -82,7 +82,7 @@ func (s *session) upload(all []*engine.Upload) {
 			w.logf("%s: snapshot of %v: %v", s, u.Partition, saved.Err)
 			trace.State(w.trace, links)
 			s.saved = append(s.saved, saved)
-			n.harm(&w.state, pointer, saved.Err == nil, planner.Open(w.plan).Carries || planner.Open(s.plan).Carries)
+			n.harm(&w.state, pointer, saved.Err == nil, w.plan.Carries || s.plan.Carries)
 		})
 	}
 }

@@ -59,7 +59,7 @@ func (r *repeating) shorten(plan *planner.Plan) *planner.Plan {
 		return plan
 	}
 	for _, size := range plan.Sizes() {
-		for _, s := range planner.Open(size).Sources {
+		for _, s := range size.Sources {
 			s.Unique.Block = r.block
 			s.Unique.Reach = r.reach
 		}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/tools/testsize"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/verify/simulation/seeds"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -79,7 +78,7 @@ func (s *script) drawRevise(d, truncating dice) {
 // carries reports whether either spec of a schedule has a carry.
 func (s *script) carries() bool {
 	plans := s.plans()
-	return planner.Open(plans[0]).Carries || planner.Open(plans[1]).Carries
+	return plans[0].Carries || plans[1].Carries
 }
 
 // setUpdates gives both specs the same updates, and lets some of their topics refuse records in place of the sinks.

@@ -60,7 +60,7 @@ func newUpdatesJudge(w *world, mixed bool, seen map[string]int) *updatesJudge {
 
 func (u *updatesJudge) begin(s *session) {
 	if u.mixed && s.id%2 == 0 {
-		s.plan = planner.Open(s.plan).With(func(size planner.Opened) { size.Spec.Updates = spec.Updates{} })
+		s.plan = s.plan.With(func(size *planner.Plan) { size.Spec.Updates = spec.Updates{} })
 	}
 }
 

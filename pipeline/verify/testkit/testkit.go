@@ -65,7 +65,7 @@ func BatchOf(plan *planner.Plan, id stream.Partition, offset int64, events []Eve
 	b := &stream.Batch{Partition: id, Next: offset + int64(len(events)), Fields: l.Fields, Numbers: make([][]float64, l.Numbers), Texts: make([][][]byte, l.Texts)}
 	for i, e := range events {
 		b.Offsets, b.Times, b.Schemas = append(b.Offsets, offset+int64(i)), append(b.Times, e.At), append(b.Schemas, 1)
-		if slot := planner.Open(plan).Sources[source].Stamps; slot != planner.Absent { // An event has no Kafka timestamp.
+		if slot := plan.Sources[source].Stamps; slot != planner.Absent { // An event has no Kafka timestamp.
 			b.Numbers[slot] = append(b.Numbers[slot], math.NaN())
 		}
 		for _, c := range l.Columns {

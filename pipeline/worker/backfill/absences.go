@@ -122,6 +122,6 @@ func (a *absences) rejectionsIn(r *stream.Result) stream.Warnings {
 
 // keepsAfterBadRecords reports whether a bad record also keeps the results of later windows. A missing sample changes the
 // later values of its series, and having or top may then leave these out.
-func keepsAfterBadRecords(plan planner.Opened) bool {
+func keepsAfterBadRecords(plan *planner.Plan) bool {
 	return plan.FollowsAcross && plan.LeavesOutResults()
 }

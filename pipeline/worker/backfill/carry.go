@@ -24,7 +24,7 @@ const maxLeadIn = farthestTime / 4
 
 // minLeadIn returns the duration of the usual lead-in: how long before a window a record can be, and still give the
 // window a value. It is 0 for a plan without a carry.
-func minLeadIn(plan planner.Opened) int64 {
+func minLeadIn(plan *planner.Plan) int64 {
 	if !plan.Carries {
 		return 0
 	}
@@ -33,7 +33,7 @@ func minLeadIn(plan planner.Opened) int64 {
 
 // addLeadIn sets w.computeAfter, the time after which the computed windows end. If the plan has a carry, it first moves
 // the start of the range back by the duration leadIn. The windows that are written stay the same.
-func (w *windowRange) addLeadIn(plan planner.Opened, leadIn int64) {
+func (w *windowRange) addLeadIn(plan *planner.Plan, leadIn int64) {
 	if !plan.Carries {
 		w.computeAfter = w.writeAfter
 		return
@@ -43,7 +43,7 @@ func (w *windowRange) addLeadIn(plan planner.Opened, leadIn int64) {
 }
 
 // shortenLeadIn leaves out the windows of the lead-in that begin before a time.
-func (w *windowRange) shortenLeadIn(plan planner.Opened, from int64) {
+func (w *windowRange) shortenLeadIn(plan *planner.Plan, from int64) {
 	w.startTime = max(w.startTime, from)
 	w.computeAfter = plan.EndOfLastStartedBefore(w.startTime)
 }
@@ -54,7 +54,7 @@ func (w *windowRange) shortenLeadIn(plan planner.Opened, from int64) {
 //
 // With the hours above and an incompleteThrough of 09:00, the result is 11:00: the hour from 10:00 may need a sample
 // from 08:30, whereas the hour from 11:00 needs none before 09:30.
-func incompleteWithLeadIn(plan planner.Opened, incompleteThrough int64) int64 {
+func incompleteWithLeadIn(plan *planner.Plan, incompleteThrough int64) int64 {
 	if incompleteThrough == stream.None || !plan.Carries {
 		return incompleteThrough
 	}

@@ -21,7 +21,7 @@ import (
 
 // coverage has the windows of all shards of a run. It does not change after the scan of the source.
 type coverage struct {
-	plan      planner.Opened
+	plan      *planner.Plan
 	from, to  int64       // the times of the request
 	requested windowRange // the windows of the request, before they are shortened for each shard
 	shards    []*windowRange

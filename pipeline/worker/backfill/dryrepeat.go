@@ -24,7 +24,7 @@ func (d *DryRun) Repeat(ctx context.Context, witness engine.Witness, use func(*s
 // repeat steps a new worker through the scanned records, after it has called begin with it.
 func (d *DryRun) repeat(ctx context.Context, client *repeatClient, begin func(*engine.Worker)) error {
 	client.windows = d.windows
-	keepingAll := d.plan.With(func(p planner.Opened) {
+	keepingAll := d.plan.With(func(p *planner.Plan) {
 		p.Having = nil
 		p.TopBy = nil
 	})

@@ -72,7 +72,7 @@ type DrySource struct {
 // DryRun is a dry run of one window size.
 type DryRun struct {
 	source DrySource
-	plan   planner.Opened // source.Plan
+	plan   *planner.Plan // source.Plan
 	fixed  *fixedMoment
 	// job has the windows that Locate has found, and no records. Compute replaces it by the result of its scan.
 	job     *Job
@@ -111,14 +111,14 @@ func Locate(ctx context.Context, src DrySource, request DryRequest) (*DryRun, er
 	t.traits = traitsOfDryRun(request.WithOpen)
 	t.moment = fixed
 	if request.LeastWarnings {
-		t.undatedGrace = planner.Open(src.Plan).LeastGrace
+		t.undatedGrace = src.Plan.LeastGrace
 	}
 	located, _, err := locate(ctx, t, t.Log, nil)
 	if err != nil {
 		return nil, err
 	}
 	job := &Job{task: t, layout: located}
-	return &DryRun{source: src, plan: planner.Open(src.Plan), fixed: fixed, job: job, windows: located.windows, firstCloses: farthestTime}, nil
+	return &DryRun{source: src, plan: src.Plan, fixed: fixed, job: job, windows: located.windows, firstCloses: farthestTime}, nil
 }
 
 // Computed is a result of a dry run.
@@ -327,7 +327,7 @@ func (c *dryClient) handOver() error {
 // Inputs returns the names of all topics that a dry run reads, or would read if their sinks existed.
 func (src DrySource) Inputs() []string {
 	names := slices.Concat(src.Topics.Names(), src.Unwritten.Names())
-	if declared := planner.Open(src.Plan).Spans; declared != nil {
+	if declared := src.Plan.Spans; declared != nil {
 		names = append(names, declared.Topic)
 	}
 	return names

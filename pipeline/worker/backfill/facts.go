@@ -22,7 +22,7 @@ import (
 // scanFacts answers questions about the windows of a run. It never changes.
 type scanFacts struct {
 	run         decision.Run
-	plan        planner.Opened
+	plan        *planner.Plan
 	windows     *coverage
 	inputs      *stageInputs
 	doubts      sampleDoubts
@@ -33,7 +33,7 @@ type scanFacts struct {
 func (j *Job) scanFacts() *scanFacts {
 	return &scanFacts{
 		run:         factsOfRun(j.task),
-		plan:        planner.Open(j.task.Plan),
+		plan:        j.task.Plan,
 		windows:     j.layout.windows,
 		inputs:      &j.found.inputs,
 		doubts:      j.found.doubts,
@@ -43,7 +43,7 @@ func (j *Job) scanFacts() *scanFacts {
 }
 
 func factsOfRun(t *task) decision.Run {
-	plan := planner.Open(t.Plan)
+	plan := t.Plan
 	groupsByTable := func(source *planner.Source) bool {
 		return slices.ContainsFunc(source.Lookups, func(l *planner.Lookup) bool { return l.InGroups })
 	}
@@ -71,7 +71,7 @@ func (f *scanFacts) windowOf(r *stream.Result) decision.Window {
 	}
 	return decision.Window{
 		HasLeftoverInputs: f.inputs.hasLeftoversIn(r),
-		HasReplacedInputs: f.inputs.replacedIn(f.plan.Plan, r) > 0,
+		HasReplacedInputs: f.inputs.replacedIn(f.plan, r) > 0,
 		IsVouchedFor:      f.vouchedFrom != nil && r.Start >= *f.vouchedFrom,
 		MayHaveShrunk:     f.windows.anyRange(r, mayHaveShrunk),
 	}

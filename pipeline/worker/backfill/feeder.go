@@ -17,7 +17,7 @@ import (
 
 // NewWorker returns the worker that computes the windows of a run. Its watermarks are exact, so it has no default wait.
 func NewWorker(plan *planner.Plan, client engine.Client, closeOpen bool) *engine.Worker {
-	return engine.NewWorker(planner.Open(plan).WithLeastWait(), client, closeOpen)
+	return engine.NewWorker(plan.WithLeastWait(), client, closeOpen)
 }
 
 // feeder polls for the engine.Worker of a run.
@@ -106,7 +106,7 @@ func (f *feeder) prepareBatch(b *stream.Batch) {
 
 	// A row must not count if it is outside the windows, or if a later record replaces it (stages.go). Such a row gets
 	// a time before the first window, where the engine skips it. Deduplication and lookups still need the real times.
-	if p.dedupSection != "" || planner.Open(f.task.Plan).ReadsTables() {
+	if p.dedupSection != "" || f.task.Plan.ReadsTables() {
 		p.keepOwnTimes(b)
 	}
 	for row, eventTime := range b.Times {
@@ -118,7 +118,7 @@ func (f *feeder) prepareBatch(b *stream.Batch) {
 	// No record after the batch is earlier than the floor, so windows need not wait for the grace period. The engine
 	// subtracts that period from the watermark, which is why it is added here. After the last record, the floor is the
 	// end of the last window, so exactly the run's windows close.
-	watermark := stream.Plus(p.floorAt(b.Next), planner.Open(f.task.Plan).LeastGrace)
+	watermark := stream.Plus(p.floorAt(b.Next), f.task.Plan.LeastGrace)
 	b.Floor = &watermark // The engine takes this in place of its own estimate.
 
 	// A batch can end beyond the partition's range, or before it if deduplication reads earlier offsets. b.Next is

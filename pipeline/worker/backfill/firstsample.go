@@ -21,7 +21,7 @@ import (
 
 // firstSamplesIn takes the first-sample time of each shard from the checkpoints of the live pipeline. If the
 // partitions of a shard disagree, the latest time counts. None is earlier than any time.
-func firstSamplesIn(plan planner.Opened, live map[stream.Partition]checkpoint.Checkpoint) map[string]int64 {
+func firstSamplesIn(plan *planner.Plan, live map[stream.Partition]checkpoint.Checkpoint) map[string]int64 {
 	byShard := map[string]int64{}
 	for id, committed := range live {
 		shard := plan.Shard(id)

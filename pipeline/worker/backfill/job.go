@@ -9,7 +9,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
 
@@ -44,7 +43,7 @@ func Scan(ctx context.Context, src Source, request Request) (*Job, error) {
 		}
 	}
 	j, err := scan(ctx, t)
-	hasDedup := planner.Open(t.Plan).LongestWithin() != 0
+	hasDedup := t.Plan.LongestWithin() != 0
 	if err == nil && t.traits.replaces && hasDedup {
 		err = j.findStrayCopies(ctx)
 	}

@@ -40,7 +40,7 @@ type sinkHistory struct {
 }
 
 // note adds a result or a tombstone that was found in a sink.
-func (h sinkHistory) note(plan planner.Opened, r *stream.Result) {
+func (h sinkHistory) note(plan *planner.Plan, r *stream.Result) {
 	if isWindowOfPlan(plan, r) {
 		h.ends.add(r, lastMomentOf(r))
 		return
@@ -49,7 +49,7 @@ func (h sinkHistory) note(plan planner.Opened, r *stream.Result) {
 }
 
 // isWindowOfPlan reports whether the plan has windows by the clock, and an existing result is for one of them.
-func isWindowOfPlan(plan planner.Opened, r *stream.Result) bool {
+func isWindowOfPlan(plan *planner.Plan, r *stream.Result) bool {
 	isByClock := plan.Spec.Window.Kind() == spec.KindClock && r.After == 0
 	return isByClock && plan.Pane(r.End) == r.End && plan.StartOf(r.End) == r.Start // Pane rounds down to a boundary.
 }

@@ -129,7 +129,7 @@ func (l *locator) reportLeftOut(shardCount int) error {
 
 // noCompleteWindowError returns the NoWindow error for a request of which every window may lack records. now is the
 // clock time.
-func (l *leftOut) noCompleteWindowError(plan planner.Opened, now int64) error {
+func (l *leftOut) noCompleteWindowError(plan *planner.Plan, now int64) error {
 	completeFrom := cluster.Moment(l.completeFrom)
 	if l.compaction != nil {
 		return noWindowf("%s, so no window between --from and --to is known to be complete. Windows can be computed from "+

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 )
 
@@ -12,7 +11,7 @@ import (
 func TestNoWindowAfterRetention(t *testing.T) {
 	for _, formula := range []string{"sum(a)", "increase(a)"} {
 		plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: [t], format: json}, window: 1d, aggregates: {x: '"+formula+"'}}}")
-		l := locator{task: &task{}, plan: planner.Open(plan), left: leftOut{shardsWithoutWindows: 1}}
+		l := locator{task: &task{}, plan: plan, left: leftOut{shardsWithoutWindows: 1}}
 		if err := l.reportLeftOut(1); !errors.As(err, new(NoWindow)) {
 			t.Errorf("%s: got %v, which is no NoWindow", formula, err)
 		}

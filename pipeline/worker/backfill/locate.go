@@ -60,7 +60,7 @@ type omissions struct {
 // locator makes the layout for one scan.
 type locator struct {
 	task *task
-	plan planner.Opened
+	plan *planner.Plan
 	log  *slog.Logger
 	// longerLeadIns has the lead-in of each shard that needs a longer one than usual, as a duration (lookback.go).
 	longerLeadIns map[string]int64
@@ -91,7 +91,7 @@ func locate(ctx context.Context, t *task, log *slog.Logger, longerLeadIns map[st
 		lookBacks:       map[string]*lookBack{},
 		omitted:         omissions{incompleteThrough: stream.None, skippedThrough: stream.None},
 	}
-	l := &locator{task: t, plan: planner.Open(t.Plan), log: log, longerLeadIns: longerLeadIns, found: found, toScan: cluster.Ranges{}}
+	l := &locator{task: t, plan: t.Plan, log: log, longerLeadIns: longerLeadIns, found: found, toScan: cluster.Ranges{}}
 	var err error
 	if found.windows, err = newCoverage(l.plan, t.request); err != nil {
 		return found, nil, err
@@ -189,7 +189,7 @@ func (l *locator) findRecreated(ctx context.Context) (map[string]int64, error) {
 	if !l.task.traits.followsLive {
 		return nil, nil
 	}
-	sizes := []*planner.Plan{l.plan.Plan}
+	sizes := []*planner.Plan{l.plan}
 	for _, other := range l.task.Known.Writers { // Writers has a plan for each window size of each loaded pipeline.
 		isOfPipeline := other.Spec.Identity() == l.plan.Spec.Identity()
 		if isOfPipeline && other.Spec.Window.Length() != l.plan.Spec.Window.Length() {

@@ -81,7 +81,7 @@ func (l *locator) leadInOf(id stream.Partition) int64 {
 
 // seriesWatch finds the doubts during one scan.
 type seriesWatch struct {
-	plan       planner.Opened
+	plan       *planner.Plan
 	lookBacks  map[string]*lookBack // by shard
 	beginnings *windows.Beginnings  // the first samples of each series
 }

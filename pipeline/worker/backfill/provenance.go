@@ -58,14 +58,14 @@ func (p provenance) stored() decision.Stored {
 
 // marker makes the headers that say what a run has computed its results from.
 type marker struct {
-	plan        planner.Opened
+	plan        *planner.Plan
 	specVersion uint32
 	windows     *coverage
 	inputs      *stageInputs
 }
 
 func (j *Job) marker() marker {
-	return marker{plan: planner.Open(j.task.Plan), specVersion: j.task.specVersion, windows: j.layout.windows, inputs: &j.found.inputs}
+	return marker{plan: j.task.Plan, specVersion: j.task.specVersion, windows: j.layout.windows, inputs: &j.found.inputs}
 }
 
 // changesOf returns the Changes in the provenance of a computed result.
@@ -75,7 +75,7 @@ func (j *Job) marker() marker {
 // hands the last sample of each series from window to window, as a plan with counters does. The third is a late
 // record of another group, which can change the rank.
 func (m marker) changesOf(r *stream.Result) uint32 {
-	changes := uint32(m.inputs.replacedIn(m.plan.Plan, r)) // how many records of the window were replaced, in any group
+	changes := uint32(m.inputs.replacedIn(m.plan, r)) // how many records of the window were replaced, in any group
 	if m.plan.Carries {
 		changes += hashOfValues(r)
 	}
@@ -152,7 +152,7 @@ func hashOfTopics(names []string, marks map[string]checkpoint.TopicMark) []byte 
 // topicsHeader returns the headerTopics of a result. It is empty for a stored one whose shard the run does not have.
 func (m marker) topicsHeader(r *stream.Result) kgo.RecordHeader {
 	header := kgo.RecordHeader{Key: headerTopics, Value: []byte{}}
-	if ranges := m.windows.byOrigin[resultOrigin{sink: sinkOf(m.plan.Plan, r), shard: r.Shard}]; len(ranges) == 1 {
+	if ranges := m.windows.byOrigin[resultOrigin{sink: sinkOf(m.plan, r), shard: r.Shard}]; len(ranges) == 1 {
 		header.Value = ranges[0].topicsHash
 	}
 	return header

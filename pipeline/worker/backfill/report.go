@@ -24,7 +24,7 @@ import (
 // reporter tells the user about a backfill whose worker has finished.
 type reporter struct {
 	task    *task
-	plan    planner.Opened
+	plan    *planner.Plan
 	account *account // what has become of the results (account.go)
 
 	// These are from the scan.
@@ -38,7 +38,7 @@ type reporter struct {
 func (j *Job) newReporter(account *account) *reporter {
 	return &reporter{
 		task:              j.task,
-		plan:              planner.Open(j.task.Plan),
+		plan:              j.task.Plan,
 		account:           account,
 		windows:           j.layout.windows,
 		badRecords:        j.found.bad.count,

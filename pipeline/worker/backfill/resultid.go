@@ -46,7 +46,7 @@ func resultOf(record *kgo.Record, closes int64) *stream.Result {
 
 // identifier gives results the ids under which one run looks them up.
 type identifier struct {
-	plan      planner.Opened
+	plan      *planner.Plan
 	topics    preflight.Topics // the source topics, each with its sink
 	hasGroups bool             // the spec has some name in group_by or window.keep
 	// isExact says that a result with another key or length is another result, as it is another row to a consumer of the
@@ -55,14 +55,14 @@ type identifier struct {
 }
 
 func newIdentifier(t *task) identifier {
-	return identifier{plan: planner.Open(t.Plan), topics: t.Topics, hasGroups: len(t.Plan.Spec.Keys()) > 0, isExact: t.traits.replaces}
+	return identifier{plan: t.Plan, topics: t.Topics, hasGroups: len(t.Plan.Spec.Keys()) > 0, isExact: t.traits.replaces}
 }
 
 // idOf returns the id under which the run looks a result up. It drops the parts of the full id that must not make a
 // result look missing.
 func (ids identifier) idOf(id stream.ResultID, shard string) resultID {
 	if !ids.isExact {
-		id = cluster.Essential(id, ids.hasGroups, ids.plan.Plan)
+		id = cluster.Essential(id, ids.hasGroups, ids.plan)
 	}
 	if ids.plan.ShardsByKey() && !ids.isFormerShard(shard) {
 		return compactID(id).inShard(shard) // See movedkeys.go.

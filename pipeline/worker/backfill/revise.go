@@ -75,9 +75,9 @@ func (rev *RevisionRun) Run(ctx context.Context) (Revised, error) {
 	}
 
 	// PlanOf keeps what is computed, but drops late records and turns off partial results.
-	plan := planner.Open(PlanOf(rev.Plan, revising))
+	plan := PlanOf(rev.Plan, revising)
 	src := Source{
-		Plan:    plan.Plan,
+		Plan:    plan,
 		Known:   preflight.Known{Group: rev.Group},
 		Cluster: rev.Cluster,
 		Schemas: rev.Schemas,

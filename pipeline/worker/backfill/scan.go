@@ -105,7 +105,7 @@ type badRecords struct {
 // scanner decodes the records of one scan in batches, and shows each batch to everything that needs it.
 type scanner struct {
 	task    *task
-	plan    planner.Opened
+	plan    *planner.Plan
 	layout  *layout
 	decoder *records.Decoder
 	buffer  records.Buffer // the memory of the decoded batch, which is used again for the next one
@@ -136,7 +136,7 @@ func (t *task) silentSerde() *records.Serde {
 
 // scanSource scans the offsets in toScan, which it empties, and completes the partitions of a layout and their windows.
 func scanSource(ctx context.Context, t *task, located *layout, toScan cluster.Ranges) (findings, error) {
-	plan := planner.Open(t.Plan)
+	plan := t.Plan
 	s := &scanner{
 		task:    t,
 		plan:    plan,

@@ -101,7 +101,7 @@ func readSinks(ctx context.Context, out *outputs, facts *scanFacts) (*sinkConten
 type sinkReader struct {
 	out           *outputs
 	task          *task
-	plan          planner.Opened
+	plan          *planner.Plan
 	facts         *scanFacts
 	windowsBySink map[string]*windowRange
 	withdrawn     *cluster.Withdrawals // the tombstones that this reading or an earlier one has met
@@ -118,7 +118,7 @@ func newSinkReader(out *outputs, facts *scanFacts, withdrawn *cluster.Withdrawal
 	return &sinkReader{
 		out:           out,
 		task:          t,
-		plan:          planner.Open(t.Plan),
+		plan:          t.Plan,
 		facts:         facts,
 		windowsBySink: out.windows.bySink(),
 		withdrawn:     withdrawn,

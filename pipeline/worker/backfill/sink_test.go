@@ -19,7 +19,7 @@ import (
 // judgeOf returns the judge of a run that has scanned no record, and whose sinks are empty.
 func judgeOf(plan *planner.Plan, mode Mode) *judge {
 	t := newTask(Source{Plan: plan}, Request{Mode: mode})
-	j := &Job{task: t, layout: &layout{windows: &coverage{plan: planner.Open(plan), to: farthestTime}}}
+	j := &Job{task: t, layout: &layout{windows: &coverage{plan: plan, to: farthestTime}}}
 	ids := newIdentifier(t)
 	out := &outputs{task: t, ids: ids}
 	return &judge{facts: j.scanFacts(), marker: j.marker(), ids: ids, out: out, sink: &sinkContents{ids: ids}, versions: &versions{out: out, plan: ids.plan}}

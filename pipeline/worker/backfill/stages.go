@@ -87,7 +87,7 @@ type stageInputs struct {
 
 // inputReader collects the inputs during a scan, and decides at its end which of them count.
 type inputReader struct {
-	plan            planner.Opened
+	plan            *planner.Plan
 	sourceTopics    []string
 	partitionCounts cluster.PartitionCounts // of these topics
 	writers         []*planner.Plan         // the plans of all loaded pipelines
@@ -102,7 +102,7 @@ type inputReader struct {
 
 func newInputReader(src Source, partitionCounts cluster.PartitionCounts) *inputReader {
 	return &inputReader{
-		plan:            planner.Open(src.Plan),
+		plan:            src.Plan,
 		sourceTopics:    src.Topics.Names(),
 		partitionCounts: partitionCounts,
 		writers:         src.Known.Writers,

@@ -40,7 +40,7 @@ type FirstStages struct {
 // earlierStages finds the warnings that a run gets from the results in its source.
 type earlierStages struct {
 	FirstStages
-	plan        planner.Opened
+	plan        *planner.Plan
 	handover    *Handover // It may be nil.
 	vouchedFrom *int64    // the time of --complete-from, or nil
 	// stopsWithLivePipeline says that the run writes no window which the live pipeline has yet to close.
@@ -67,7 +67,7 @@ type inheritedWarning struct {
 // that these include all results which the commits speak of. isLive says that the live pipeline has commits.
 func lookAtFirstStages(ctx context.Context, t *task, log *slog.Logger, isLive bool) (*earlierStages, error) {
 	in := &earlierStages{
-		plan:                  planner.Open(t.Plan),
+		plan:                  t.Plan,
 		handover:              t.Handover,
 		vouchedFrom:           t.Known.CompleteFrom,
 		stopsWithLivePipeline: isLive && t.traits.usesLiveSink,

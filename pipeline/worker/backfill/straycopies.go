@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/aggrun/aggrun/pipeline/core/engine"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
 
@@ -19,7 +18,7 @@ import (
 func (j *Job) findStrayCopies(ctx context.Context) error {
 	t := *j.task
 	t.request.Progress = func(p Progress) { j.task.reportProgress(stepScan, p.Done, p.Total) }
-	run := &DryRun{plan: planner.Open(DryPlanOf(t.Plan)), job: &Job{task: &t, layout: j.layout}, windows: j.layout.windows}
+	run := &DryRun{plan: DryPlanOf(t.Plan), job: &Job{task: &t, layout: j.layout}, windows: j.layout.windows}
 	run.source = DrySource{Source: t.Source, Serde: t.silentSerde()}
 
 	ids := newSeenIDs(j.layout)
@@ -37,7 +36,7 @@ func (j *Job) findStrayCopies(ctx context.Context) error {
 // checkRaisedCount returns a Stop if a result would have more records than the sink's version, and one of them may be a stray
 // copy.
 func (j *judge) checkRaisedCount(r *stream.Result, doubts *Doubts) error {
-	times := TimesIn(j.facts.plan.Plan, r)
+	times := TimesIn(j.facts.plan, r)
 	refusal := doubts.refusal(doubts.StrayCopies.Times.Overlap(stream.BadRecords, times.From, times.To))
 	if refusal != nil && r.Count > j.sink.inSink.of(j.ids.sinkID(r)).Count {
 		return refusal

@@ -8,7 +8,6 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 )
@@ -79,7 +78,7 @@ func (t *task) sinks() []string {
 // comparesTotals reports whether the run needs the total counts of windows. With having or top, a total can fall
 // because other groups are selected.
 func (t *task) comparesTotals() bool {
-	return t.traits.replaces && !planner.Open(t.Plan).LeavesOutResults()
+	return t.traits.replaces && !t.Plan.LeavesOutResults()
 }
 
 // noProgress is the step of work that is not shown.

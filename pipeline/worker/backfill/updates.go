@@ -57,7 +57,7 @@ func (v version) orLater(next version) (last version, isNext bool) {
 // stays empty if the run has no updates topics.
 type versions struct {
 	out            *outputs
-	plan           planner.Opened
+	plan           *planner.Plan
 	topicOfSink    map[string]string       // the names of the updates topics, which would otherwise be built for each result
 	windowsByTopic map[string]*windowRange // the run's windows, for each updates topic
 	last           map[resultID]version
@@ -77,7 +77,7 @@ var ErrOvertaken = errors.New("late records were revised while these windows wer
 func readVersions(ctx context.Context, out *outputs) (*versions, error) {
 	v := &versions{
 		out:            out,
-		plan:           planner.Open(out.task.Plan),
+		plan:           out.task.Plan,
 		topicOfSink:    map[string]string{},
 		windowsByTopic: map[string]*windowRange{},
 		last:           map[resultID]version{},

@@ -19,20 +19,20 @@ import (
 // them all. A shard is the set of partitions that are aggregated together. Times are nanoseconds since the epoch.
 
 // warn adds a range to the warnings of a partition, unless it is far from the windows.
-func (p *scannedPartition) warn(plan planner.Opened, r warned.Range) {
+func (p *scannedPartition) warn(plan *planner.Plan, r warned.Range) {
 	if p.concernsWindows(plan, r) {
 		p.warned.Add(r.Rounded(plan.Windows, plan.FollowsAcross), 0)
 	}
 }
 
 // concernsWindows reports whether a range can give its warning to any window of a partition.
-func (p *scannedPartition) concernsWindows(plan planner.Opened, r warned.Range) bool {
+func (p *scannedPartition) concernsWindows(plan *planner.Plan, r warned.Range) bool {
 	gap := int64(plan.Spec.Window.Session) // A session feels a record that is this far away.
 	return warned.Later(r.To, gap) > p.windows.startTime && warned.Earlier(r.From, gap) < p.windows.endTime
 }
 
 // warnOfRejected gives a partition the warning for some of its own rejected records, and notes them for its shard.
-func (p *scannedPartition) warnOfRejected(plan planner.Opened, r warned.Range) {
+func (p *scannedPartition) warnOfRejected(plan *planner.Plan, r warned.Range) {
 	p.warn(plan, r)
 	if p.concernsWindows(plan, r) {
 		p.windows.rejected.Add(r, 0)

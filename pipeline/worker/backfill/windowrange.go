@@ -111,7 +111,7 @@ func noWindowf(format string, args ...any) error { return NoWindow{stream.Stopf(
 
 // newCoverage returns the coverage of a request, which has no shard yet. Its requested range has the windows that lie
 // within the request. If there is none, the error is a NoWindow.
-func newCoverage(plan planner.Opened, request Request) (*coverage, error) {
+func newCoverage(plan *planner.Plan, request Request) (*coverage, error) {
 	c := &coverage{plan: plan, from: Nanos(request.From), to: Nanos(request.To), byOrigin: map[resultOrigin][]*windowRange{}}
 	c.requested = windowRange{startTime: plan.Ceil(c.from), writeAfter: plan.EndOfLastStartedBefore(c.from), endTime: plan.Pane(c.to)}
 	if c.hasSessionWindows() {

@@ -41,7 +41,7 @@ func (l *locator) findYoung(ctx context.Context) (map[string]int64, error) {
 			suspects = append(suspects, id)
 		}
 	}
-	return preflight.FindYoung(ctx, l.task.Cluster, []*planner.Plan{l.plan.Plan}, cluster.TopicsOf(suspects), l.bounds, l.logs)
+	return preflight.FindYoung(ctx, l.task.Cluster, []*planner.Plan{l.plan}, cluster.TopicsOf(suspects), l.bounds, l.logs)
 }
 
 // hasOnlyHadOneBasis reports whether the live checkpoint of a partition shows that its basis has never changed.

@@ -10,7 +10,6 @@ import (
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -73,7 +72,7 @@ func (l *Losses) stepFor(
 func (l *Losses) offersRevisions(why engine.Reason, lost *engine.Loss) bool {
 	silence, _ := lost.Silence()
 	isDelay := why == engine.Late || why == engine.Idle && silence != engine.EmptySilence
-	return isDelay && l.plan.Spec.Updates.Revise == 0 && planner.Open(l.plan).CanRevise()
+	return isDelay && l.plan.Spec.Updates.Revise == 0 && l.plan.CanRevise()
 }
 
 // haveOtherRows reports whether each of some topics also has rows that were not lost for a reason.

@@ -112,7 +112,7 @@ func firstWindowWithMisses(shards []engine.ShardStatus) (start int64, found bool
 func (m *Misses) unexplained() finding.Finding {
 	f := finding.Problem(finding.LookupMisses, "Open windows will be written with the warning lookup-misses, because a lookup "+
 		"table had no row or an empty cell for some of their records.").Titled("Open windows lack values from a lookup table")
-	if !planner.Open(m.plan).ReadsTables() {
+	if !m.plan.ReadsTables() {
 		return f.Do("If this pipeline reads the results of another one, fix that pipeline's table and backfill both. " +
 			"The problem clears after these windows have been written.")
 	}

@@ -23,7 +23,7 @@ func lookupPlan(t *testing.T) (*planner.Plan, *planner.Lookup) {
 	}
 	plan := testkit.Parsed(t, fmt.Sprintf("pipelines: {p: {source: {topics: meter, format: json, lookup: {m: {file: %q, key: id}}}, "+
 		"window: 10m, aggregates: {kwh: sum(x * m.factor)}}}", table))
-	return plan, planner.Open(plan).Sources[0].Lookups[0]
+	return plan, plan.Sources[0].Lookups[0]
 }
 
 func TestMissesLastWhileTheirWindowIsOpen(t *testing.T) {

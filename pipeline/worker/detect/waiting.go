@@ -20,7 +20,7 @@ func ShortenedWait(size *planner.Plan, s engine.Shortening, commands advice.Comm
 	switch s.Limit {
 	case engine.ByRetention:
 		cause = "the topic's retention is too short to read them again after a restart"
-		milliseconds := time.Duration(planner.Open(size).WaitRetention()).Milliseconds()
+		milliseconds := time.Duration(size.WaitRetention()).Milliseconds()
 		setting := cluster.RetentionMS + "=" + strconv.FormatInt(milliseconds, 10)
 		cure = "Run `" + commands.AlterTopic(s.Topic, setting) + "` and restart the worker"
 	case engine.ByReplay:

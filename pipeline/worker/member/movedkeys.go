@@ -1,9 +1,6 @@
 package member
 
-import (
-	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/core/stream"
-)
+import "github.com/aggrun/aggrun/pipeline/core/stream"
 
 // This file notices partitions that are added to a source topic while the pipeline runs.
 //
@@ -29,7 +26,7 @@ func (p *Pipeline) checkNewPartitions(asked []stream.Partition) error {
 		}
 		hasAtLeast := int(id.ID) + 1 // Partitions are numbered from 0.
 		// CheckPartitions objects only if the topic has grown, and the record's key alone decides the shard.
-		if err := planner.Open(p.Plan).CheckPartitions(id.Topic, checked.(int), hasAtLeast); err != nil {
+		if err := p.Plan.CheckPartitions(id.Topic, checked.(int), hasAtLeast); err != nil {
 			return err
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stages"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/startup/openwindows"
@@ -97,7 +96,7 @@ func (m *Membership) prepareAssignment(ctx context.Context, offsets fetchOffsets
 	}
 	// With snapshots, a long replay is the way out when a snapshot is lost. So max_replay does not refuse it, unless the
 	// spec sets that limit itself, and the user gets a warning instead.
-	if replayRecords > m.Plan.Spec.MaxReplay && !planner.Open(m.Plan).LimitsReplay() {
+	if replayRecords > m.Plan.Spec.MaxReplay && !m.Plan.LimitsReplay() {
 		m.Problems.Mention(finding.Problem(finding.ReplayTooLong,
 			"The open windows have %s that no snapshot covers. No result is written until they are read again "+
 				"from the source, which may take a while.", words.Plural(replayRecords, "record")).

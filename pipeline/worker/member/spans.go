@@ -8,7 +8,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/windows/spans"
 )
 
@@ -50,7 +49,7 @@ type spanFollower struct {
 // readSpans reads the spans for partitions that are being assigned, and starts a follower. It may move their positions
 // back, to the records of open spans that their commits did not keep. It does nothing for other kinds of windows.
 func (m *Membership) readSpans(ctx context.Context, positions []checkpoint.Position) error {
-	plan := planner.Open(m.Plan)
+	plan := m.Plan
 	if plan.Spans == nil {
 		return nil
 	}

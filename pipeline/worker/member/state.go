@@ -37,7 +37,7 @@ func (m *Membership) newStateTopic() *statetopic.Topic {
 // refreshState asks brokers for the extent of the state topic, if the pipeline depends on that topic. It does so if it
 // has a carry, or if a source does not keep its records for as long as windows are open. A backfill stores no state.
 func (m *Membership) refreshState() error {
-	dependsOnState := planner.Open(m.Plan).Carries || m.snapshots.required.Load()
+	dependsOnState := m.Plan.Carries || m.snapshots.required.Load()
 	if !dependsOnState || m.Backfill != nil {
 		return nil
 	}

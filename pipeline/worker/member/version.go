@@ -7,7 +7,6 @@ import (
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/core/assign"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
 // This file compares the versions of a pipeline that the members of its group run. During a deploy, the group has
@@ -26,7 +25,7 @@ type version struct {
 
 // version returns the version that this process runs.
 func (p *Pipeline) version() version {
-	plan := planner.Open(p.Plan)
+	plan := p.Plan
 	return version{Version: plan.Version().String(), Settings: plan.Settings[:]}
 }
 
@@ -95,7 +94,7 @@ func (p *Pipeline) onActiveVersion(active version) {
 		p.Problems.Info(message, "version", active.Version)
 		return
 	}
-	changedResults := planner.Open(p.Plan).Version().Changed(fingerprint)
+	changedResults := p.Plan.Version().Changed(fingerprint)
 	changed := checkpoint.NameChanges(&p.Plan.Spec, fingerprint, append(changedResults, changedSettings...))
 	// Between workers, one hash covers both the rollups and the rows of lookup tables.
 	if i := slices.Index(changedResults, specfields.HashRollups); i >= 0 {

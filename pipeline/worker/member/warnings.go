@@ -11,7 +11,6 @@ import (
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -109,7 +108,7 @@ func (p *Pipeline) describeWarned(sink string, window *spec.Window, e *warnedEpi
 		On(sink).With("sink", sink, "from", from, "to", to, "warnings", e.warnings.String())
 
 	const check = "Check these results before you rely on them. "
-	if e.warnings == stream.InputBeginsLater && planner.Open(p.Plan).FollowsAcross { // This stage alone would get the same results.
+	if e.warnings == stream.InputBeginsLater && p.Plan.FollowsAcross { // This stage alone would get the same results.
 		return f.Do("%s", check+"To give the counters and gauges their previous samples, backfill both stages in one command "+
 			"with --overwrite. Begin one window or two hours earlier, whichever is longer, and give that time to --complete-from "+
 			"too if the source is complete from then on.")

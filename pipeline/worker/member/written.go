@@ -9,7 +9,6 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -28,7 +27,7 @@ import (
 //  3. A worker whose spec lacks the rollup takes over, and its commits no longer say how far the rollup had come.
 func (m *Membership) originFor(ctx context.Context, committed cluster.Commits) (checkpoint.Origin, error) {
 	origin := m.Origin
-	rollupSinks := planner.Open(m.Plan).Added(committed) // of the rollups that some commit lacks
+	rollupSinks := m.Plan.Added(committed) // of the rollups that some commit lacks
 	if len(rollupSinks) == 0 {
 		return origin, nil
 	}
@@ -54,7 +53,7 @@ func (m *Membership) originFor(ctx context.Context, committed cluster.Commits) (
 // MayBeUnordered is true if the plan groups by the record's partition or key, because an earlier version with those
 // groups may have had shard: partition.
 func (p *Pipeline) warnOfLaggingShards(latestEnds map[string]int64) {
-	if !cluster.MayBeUnordered(p.Plan) || planner.Open(p.Plan).ByPartition() {
+	if !cluster.MayBeUnordered(p.Plan) || p.Plan.ByPartition() {
 		return
 	}
 	var found []finding.Finding
@@ -89,7 +88,7 @@ func (p *Pipeline) mentionSkipped(ends map[string]int64, found ...finding.Findin
 // then get a key whose windows another shard has written. In that case all shards continue after the latest result.
 func (p *Pipeline) WrittenOfDeleted(ctx context.Context, topic string) (map[string]int64, error) {
 	scope := perShard
-	keysMayMove := planner.Open(p.Plan).ShardsByKey()
+	keysMayMove := p.Plan.ShardsByKey()
 	if keysMayMove {
 		scope = perSink
 		p.mentionSkipped(nil, finding.Problem(finding.WindowsSkipped,

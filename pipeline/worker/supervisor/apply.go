@@ -8,7 +8,6 @@ import (
 	"github.com/aggrun/aggrun/internal/inquiry"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/broker/guard"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/worker/member"
@@ -58,7 +57,7 @@ func (p *preparer) apply(ctx context.Context, report *preflight.Report) {
 // excluded one wait.
 func (p *preparer) withoutState(report *preflight.Report, err error) {
 	usable := report.Topics.Usable()
-	spared := func(a *preflight.Topic) bool { return a.Expires == 0 && !planner.Open(p.plan).Carries }
+	spared := func(a *preflight.Topic) bool { return a.Expires == 0 && !p.plan.Carries }
 	lasting := cluster.IsStop(err) && slices.ContainsFunc(usable, spared)
 	for _, shared := range usable.BySink() {
 		for _, a := range slices.DeleteFunc(slices.Clone(shared), spared) {
@@ -118,7 +117,7 @@ func (p *preparer) describe(ctx context.Context, shared preflight.Topics) error 
 // and does not repeat these warnings when the pipeline reads such records.
 func (p *preparer) inspect(ctx context.Context, all preflight.Topics) {
 	for _, a := range all {
-		source := planner.Open(p.plan).Sources[a.Source]
+		source := p.plan.Sources[a.Source]
 		p.work.Serde.WarnOfDecimals(a.Name, a.Last())
 		if source.ReadsKey() {
 			p.work.Serde.SampleKeys(ctx, a.Name, a.Last())

@@ -80,7 +80,7 @@ func Backfill(ctx context.Context, cfg Config, plans []*planner.Plan, request ba
 // because the complete windows within a time range cover a different period for each.
 func bySize(plans []*planner.Plan) (sizes []*planner.Plan) {
 	for _, plan := range plans {
-		sizes = append(sizes, planner.Open(plan).Alone()...)
+		sizes = append(sizes, plan.Alone()...)
 	}
 	return sizes
 }

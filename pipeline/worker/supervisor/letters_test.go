@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
@@ -21,7 +20,7 @@ func TestBacklogOfBadRecordsWaitsForItsDeadLetters(t *testing.T) {
 		w := newTroubled(t)
 		fault := w.Fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Topic: "p-dead-letter", Err: kerr.TopicAuthorizationFailed, Count: -1})
 		plan := testkit.Parsed(t, troubledSpec("", countPerMinute))
-		planner.Open(plan).MaxResults = 4000 // A thousand dead letters make a commit urgent.
+		plan.MaxResults = 4000 // A thousand dead letters make a commit urgent.
 		p := program.Launch(w.World, func(c *kafka.Config) { c.Registries = nil }, plan)
 		defer p.Stop()
 		offsets := func() (applied, committed int64) {

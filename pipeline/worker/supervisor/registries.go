@@ -40,7 +40,7 @@ func (cfg Config) registries(plan *planner.Plan) (r registries, err error) {
 	readsKeys := func(s *planner.Source) bool {
 		return !s.Spec.NeedsRegistry() && s.Spec.Key == "" && s.ReadsKey()
 	}
-	if cfg.Registries[spec.SourceRegistry] != "" && slices.ContainsFunc(planner.Open(plan).Sources, readsKeys) {
+	if cfg.Registries[spec.SourceRegistry] != "" && slices.ContainsFunc(plan.Sources, readsKeys) {
 		r.keys, err = cfg.common.registry(cfg, spec.SourceRegistry)
 	}
 	return r, err

@@ -90,7 +90,7 @@ func (v *reviser) isRoundDue(w *engine.Worker) bool {
 
 func (v *reviser) beginRevisionRun(ctx context.Context, revision engine.Revision) *revisionRun {
 	rev := &revisionRun{began: time.Now(), done: make(chan struct{}), RevisionRun: backfill.RevisionRun{
-		Revision: revision, Plan: planner.Open(v.plan).Alone()[revision.Size], Group: v.work.Group, Cluster: v.work.Cluster, Schemas: v.work.Schemas, Serde: v.work.Serde,
+		Revision: revision, Plan: v.plan.Alone()[revision.Size], Group: v.work.Group, Cluster: v.work.Cluster, Schemas: v.work.Schemas, Serde: v.work.Serde,
 		Producer:    v.work.ProducerOptions(ReviseIDs(v.work.Group) + inIDs.Replace(revision.Name)),
 		FirstStages: v.cfg.firstStagesOf(v.plan),
 		Stepped:     func(w *engine.Worker) { v.cfg.meter.stepped(revisingWorker, w) },
@@ -154,7 +154,7 @@ func (v *reviser) rest(took time.Duration, now time.Time) {
 
 // tellRevised logs what a revision run has written, and reports each reason for which it has left windows out.
 func (v *reviser) tellRevised(rev *revisionRun) {
-	plan := planner.Open(rev.Plan)
+	plan := rev.Plan
 	none := engine.Gap{}
 	if rev.Outdated != none {
 		windows := engine.Gap{From: min(plan.EarliestOpenStart(rev.Outdated.From), rev.Outdated.From), To: rev.Outdated.To}

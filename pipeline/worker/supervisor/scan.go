@@ -9,7 +9,6 @@ import (
 	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/pipeline/status"
@@ -25,7 +24,7 @@ func (r *run) scan(ctx context.Context, w *engine.Worker, ranges cluster.Ranges)
 	r.watch.Works(status.Elsewhere)
 
 	// The values of the records are not needed, and decoding them would take most of the time.
-	bare, err := planner.Open(r.plan).GroupsAlone()
+	bare, err := r.plan.GroupsAlone()
 	if err != nil {
 		bare = r.plan
 	}

@@ -49,7 +49,7 @@ func (s runOrder) leads(writer, reader *running, seen map[*running]bool) bool {
 // follows reports whether plan names a source topic that other writes. Only exact names count, because a glob never
 // matches a topic that a pipeline writes.
 func follows(plan, other *planner.Plan) bool {
-	return slices.ContainsFunc(planner.Open(plan).Named(), other.Writes)
+	return slices.ContainsFunc(plan.NamedTopics(), other.Writes)
 }
 
 // followedSinks returns the source topics of a plan whose watermarks come from the commits of other pipelines.

@@ -22,7 +22,7 @@ import (
 // eager returns a plan that takes a snapshot after each record, if it takes any.
 func eager(t *testing.T, text string) *planner.Plan {
 	plan := testkit.Parsed(t, text)
-	s := &planner.Open(plan).Snapshots
+	s := &plan.Snapshots
 	s.First, s.Next, s.Gap = 0, 0, int64(time.Millisecond)
 	return plan
 }

@@ -17,7 +17,7 @@ import (
 // Inputs returns the names and patterns of the topics that plans read and none of them writes.
 func Inputs(plans []*planner.Plan) (names, patterns []string) {
 	for _, p := range plans {
-		exact := planner.Open(p).Named()
+		exact := p.NamedTopics()
 		for _, s := range p.Spec.AllSources() {
 			for _, topic := range append(slices.Clip(s.Topics), s.Regex) {
 				switch {
@@ -39,7 +39,7 @@ func Inputs(plans []*planner.Plan) (names, patterns []string) {
 func Upstream(plan *planner.Plan, all []*planner.Plan) []*planner.Plan {
 	found := []*planner.Plan{plan}
 	for i := 0; i < len(found); i++ {
-		topics := planner.Open(found[i]).Named()
+		topics := found[i].NamedTopics()
 		for _, p := range all {
 			if !slices.Contains(found, p) && slices.ContainsFunc(topics, p.Writes) {
 				found = append(found, p)
@@ -109,7 +109,7 @@ func Start(ctx context.Context, s *localrun.Stage, topics map[string]*Topic, val
 
 // checkSpans compares window.from with the schema file of its topic, if there is one.
 func checkSpans(ctx context.Context, s *localrun.Stage, topics map[string]*Topic) error {
-	of := planner.Open(s.Plan).Spans
+	of := s.Plan.Spans
 	if of == nil || topics[of.Topic] == nil || topics[of.Topic].File == "" {
 		return nil
 	}

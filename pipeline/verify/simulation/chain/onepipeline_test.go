@@ -324,13 +324,13 @@ func (b *broker) noteSkips(t *transaction) {
 		return
 	}
 	for i, size := range t.plan.Sizes() {
-		checkpointOf := planner.Open(t.plan).CheckpointsOf(size)
+		checkpointOf := t.plan.CheckpointsOf(size)
 		finalThrough := map[*shardHistory]int64{}
 		for _, o := range t.offsets {
 			stored, _ := checkpointOf(checkpoint.Committed{Offset: o.At, Metadata: o.Metadata})
 			h := t.group.historyOf(o.Partition, i)
 			if skipped := max(stored.Skipped, min(h.plannedSkip, stored.Closed)); skipped > h.finalThrough {
-				b.noteSkip(t.group, planner.Open(size), h, skipped)
+				b.noteSkip(t.group, size, h, skipped)
 			}
 			finalThrough[h] = stored.Closed
 		}
@@ -340,7 +340,7 @@ func (b *broker) noteSkips(t *transaction) {
 	}
 }
 
-func (b *broker) noteSkip(g *group, size planner.Opened, h *shardHistory, through int64) {
+func (b *broker) noteSkip(g *group, size *planner.Plan, h *shardHistory, through int64) {
 	b.logf("%s has skipped from %s to %s", g.name, b.inUnits(h.finalThrough), b.inUnits(through))
 	isFirst := h.finalThrough == stream.None
 	h.skipped = append(h.skipped, window{h.finalThrough, through})

@@ -248,7 +248,7 @@ func (s *session) assign(owned []stream.Partition) error {
 	if err != nil {
 		return err
 	}
-	plan := planner.Open(s.plan)
+	plan := s.plan
 	s.after = min(s.after, checkpoint.SpansAfter(positions))
 	s.reader = s.readSpans(plan.Spans.Since(s.after))
 	s.ledger, _ = spans.ReadAll(plan.Spans.Rules, len(s.spans), s.after, s.reader.read)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -154,7 +153,7 @@ func (s *schedule) startAfterResults() (err error) {
 			delete(firstResults, id.Topic)
 		}
 	}
-	s.young, err = planner.Open(s.plan).FindYoungTopics(firstResults, bounds, s.searchable())
+	s.young, err = s.plan.FindYoungTopics(firstResults, bounds, s.searchable())
 	return err
 }
 

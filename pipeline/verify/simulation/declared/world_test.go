@@ -211,8 +211,8 @@ func (w *world) plan(version int, o planner.Options) (*planner.Plan, error) {
 		w.applyArrays(p, version)
 	}), o)
 	if err == nil {
-		planner.Open(plan).Sources[0].Unique.Block = block
-		planner.Open(plan).Sources[0].Unique.Reach = reach
+		plan.Sources[0].Unique.Block = block
+		plan.Sources[0].Unique.Reach = reach
 	}
 	return plan, err
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
 
@@ -60,7 +59,7 @@ func (o *operator) grow() error {
 		m.restarts = true // The meter begins a new series in its new shard.
 	}
 	had := int(m.partition.ID)
-	if stop := planner.Open(o.wanted.plan).CheckPartitions(m.partition.Topic, had, had+1); stop != nil {
+	if stop := o.wanted.plan.CheckPartitions(m.partition.Topic, had, had+1); stop != nil {
 		return o.followMovedKeys()
 	}
 	p := o.running

@@ -12,7 +12,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/startup/openwindows"
 	"github.com/aggrun/aggrun/spec"
@@ -188,7 +187,7 @@ func (o *operator) noteYoung(origin *checkpoint.Origin, ids []stream.Partition) 
 		}
 	}
 	origin.Checked = bounds
-	origin.RecreatedEarlier, _ = planner.Open(o.wanted.plan).FindYoungTopics(firstResults, bounds, logsOnly{o.source, o.broker})
+	origin.RecreatedEarlier, _ = o.wanted.plan.FindYoungTopics(firstResults, bounds, logsOnly{o.source, o.broker})
 }
 
 // looksRecreated reports whether all logs begin at offset 0, and after the first result. Under shard: partition, the
@@ -205,7 +204,7 @@ func (o *operator) findRecreated(first map[string]checkpoint.ResultWindow) map[s
 			return nil
 		}
 	}
-	recreated, _ := planner.Open(o.wanted.plan).FindRecreated(first, bounds, logsOnly{o.source, o.broker})
+	recreated, _ := o.wanted.plan.FindRecreated(first, bounds, logsOnly{o.source, o.broker})
 	return recreated
 }
 

@@ -7,7 +7,6 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/verify/allowance"
 )
 
@@ -136,7 +135,7 @@ func (o *operator) judgeRevision(r engine.Revision) error {
 // commitsShowNoEdit reports whether a revision run would take the window with some end as written with the present table.
 func (o *operator) commitsShowNoEdit(r engine.Revision, end int64) bool {
 	plan := o.wanted.plan.Sizes()[r.Size]
-	for id, commit := range planner.Open(o.wanted.plan).Commits(r.Size, o.commits) {
+	for id, commit := range o.wanted.plan.Commits(r.Size, o.commits) {
 		k, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
 		isOfShard := err == nil && plan.Shard(id) == r.Name && slices.Contains(o.running.owned, id)
 		if isOfShard && end <= checkpoint.EditedThrough(&k) {

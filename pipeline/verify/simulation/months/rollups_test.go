@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
 
@@ -19,7 +18,7 @@ const (
 
 // noteAddedRollup adds to an origin what the checks of a start look up if some commit lacks the rollup.
 func (o *operator) noteAddedRollup(origin *checkpoint.Origin, ids []stream.Partition) {
-	if len(planner.Open(o.wanted.plan).Added(o.committed(ids))) == 0 {
+	if len(o.wanted.plan.Added(o.committed(ids))) == 0 {
 		return
 	}
 	origin.Written = o.ends()

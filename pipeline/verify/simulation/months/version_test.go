@@ -196,7 +196,7 @@ func (v version) compile() (*planner.Plan, error) {
 	}
 	for _, size := range plan.Sizes() {
 		for i := range size.Spec.Sources {
-			planner.Open(size).Sources[i].Unique.Block = uniqueBlock
+			size.Sources[i].Unique.Block = uniqueBlock
 		}
 	}
 	return plan, nil
