@@ -16,11 +16,11 @@ import (
 
 // refused is the verdict on a shard that is paused, or whose sink refuses results.
 func refused(p *status.Pipeline, s *pipeline.ShardStatus, now time.Time) Verdict {
-	if s.Stopped.IsPaused() {
-		return Verdict{Broken, "Reading of " + s.Stopped.Topics + " is paused", sentence(s.Stopped.Reason)}
+	if s.Hold.IsPaused() {
+		return Verdict{Broken, "Reading of " + s.Hold.Topics + " is paused", sentence(s.Hold.Reason)}
 	}
-	more := sentence(s.Stopped.Reason) + " The results are kept, so nothing is lost."
-	if next := time.Duration(s.Stopped.Next - p.Clock(now)); next > 0 {
+	more := sentence(s.Hold.Reason) + " The results are kept, so nothing is lost."
+	if next := time.Duration(s.Hold.Next - p.Clock(now)); next > 0 {
 		more += " The next retry is in " + Seconds(next) + "."
 	}
 	return Verdict{Broken, "Cannot write to topic " + s.Sink, more}

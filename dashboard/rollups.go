@@ -40,7 +40,7 @@ func leastClosed(p *status.Pipeline, rollup int) (least float64, known bool) {
 		if rollup >= len(sizes) { // a reload has just changed them
 			continue
 		}
-		if at, ok := since1970(sizes[rollup].Decided); ok && (!known || at < least) {
+		if at, ok := since1970(sizes[rollup].CommittedThrough); ok && (!known || at < least) {
 			least, known = at, true
 		}
 	}

@@ -19,7 +19,7 @@ func wide() status.Pipeline {
 	dome := p.Worker.Shards[0]
 	shard := func(topic string, behind time.Duration, lag int64, idle bool) pipeline.ShardStatus {
 		s, at := dome, ago(behind).UnixNano()
-		s.Shard, s.Sink, s.Watermark, s.Decided = topic+"-out", topic+"-out", at, at
+		s.Shard, s.Sink, s.Watermark, s.CommittedThrough = topic+"-out", topic+"-out", at, at
 		q := dome.Partitions[0]
 		q.Topic, q.Watermark, q.Largest, q.Idle = topic, at, at, idle
 		q.End = pipeline.End{Stable: q.Applied + lag, High: q.Applied + lag}
@@ -60,7 +60,7 @@ func TestTotals(t *testing.T) {
 			t.Errorf("%s is %v, want %v", name, got, want)
 		}
 	}
-	p.Worker.Shards[1].Stopped = pipeline.Stopped{Reason: "no permission"}
+	p.Worker.Shards[1].Hold = pipeline.Stopped{Reason: "no permission"}
 	one = valuesOf(t, false, p)
 	if one[`aggrun_shard_state{state="stopped"}`] != 1 || one[`aggrun_shard_state{state="ok"}`] != 0 {
 		t.Error("a shard of three is stopped, and the pipeline's state does not say so")

@@ -133,7 +133,7 @@ func Slowest(p *status.Pipeline) (slow *pipeline.ShardStatus) {
 	for i := range p.Worker.Shards {
 		s := &p.Worker.Shards[i]
 		rank := 0
-		if s.Stopped.Reason != "" {
+		if s.Hold.Reason != "" {
 			rank = -1
 		} else if Quiet(p, s) {
 			rank = 1

@@ -46,8 +46,8 @@ func TestJudge(t *testing.T) {
 		"a new where lets nothing pass": {func(p *status.Pipeline) { p.FiltersAll = true }, 0, Trend{}, Loses,
 			"No results: the new spec filters out every recent record. Check the condition in source.where. Windows that close in the meantime get no result."},
 		"a sink refuses": {func(p *status.Pipeline) {
-			p.Worker.Shards[0].Stopped = pipeline.Stopped{Reason: "no permission", Since: ago(time.Minute).UnixNano(), Next: now.Add(44 * time.Second).UnixNano()}
-			p.Worker.Shards = append(p.Worker.Shards, pipeline.ShardStatus{Shard: "other", Sink: "other", Torn: pipeline.None})
+			p.Worker.Shards[0].Hold = pipeline.Stopped{Reason: "no permission", Since: ago(time.Minute).UnixNano(), Next: now.Add(44 * time.Second).UnixNano()}
+			p.Worker.Shards = append(p.Worker.Shards, pipeline.ShardStatus{Shard: "other", Sink: "other", SplitSince: pipeline.None})
 		}, 0, Trend{}, Broken, "Cannot write to topic dome-out. No permission. The results are kept, so nothing is lost. The next retry is in 44\u202fs."},
 		"a partition is silent": {func(p *status.Pipeline) { quiet(p, 42*time.Second) }, 5 * time.Minute, Trend{}, Waits,
 			"Waiting for dome, partition 1: no records for 42\u202fs. Windows wait for another 4\u202fmin 18\u202fs, and are then written with the records that have arrived."},
@@ -80,7 +80,7 @@ func TestJudge(t *testing.T) {
 			p.Worker.Shards[0].Watermark = ago(time.Hour).UnixNano()
 		}, time.Minute, Trend{Lag: 5000, Rate: 1000}, Well, "Keeping up with records that are 1\u202fh old"},
 		"another shard than the slowest replays": {func(p *status.Pipeline) {
-			p.Worker.Shards = append(p.Worker.Shards, pipeline.ShardStatus{Shard: "other", Torn: pipeline.None, Watermark: pipeline.None, Replaying: true})
+			p.Worker.Shards = append(p.Worker.Shards, pipeline.ShardStatus{Shard: "other", SplitSince: pipeline.None, Watermark: pipeline.None, Replaying: true})
 		}, 0, Trend{}, Begins, "Restoring open windows. Their records are being read again, but none is counted twice."},
 		"a partition has few records": {func(p *status.Pipeline) { quiet(p, 8*time.Second) }, time.Minute, Trend{}, Well, "Keeping up"},
 		"it catches up": {func(p *status.Pipeline) {
@@ -106,7 +106,7 @@ func TestJudge(t *testing.T) {
 		}, 0, Trend{}, Well, "Keeping up"},
 		"a quiet shard does not hide one that waits": {func(p *status.Pipeline) {
 			quiet(p, 42*time.Second)
-			p.Worker.Shards = append(p.Worker.Shards, pipeline.ShardStatus{Shard: "other", Torn: pipeline.None, Watermark: ago(time.Hour).UnixNano()})
+			p.Worker.Shards = append(p.Worker.Shards, pipeline.ShardStatus{Shard: "other", SplitSince: pipeline.None, Watermark: ago(time.Hour).UnixNano()})
 		}, time.Minute, Trend{Lag: 500, Gain: math.NaN()}, Waits, "Catching up: 500 records to go"},
 		"few are late":     {func(p *status.Pipeline) { p.Losses = []status.Loss{{Records: 1, Last: now}} }, 0, Trend{}, Well, "Keeping up"},
 		"many are revised": {func(p *status.Pipeline) { p.Losses = []status.Loss{{Records: 50, Last: now, Revised: true}} }, 0, Trend{}, Well, "Keeping up"},

@@ -54,7 +54,7 @@ func hasWarnedWindows(c pipeline.Checkpoint) bool {
 func hasArrivals(c pipeline.Checkpoint) bool {
 	const mask = 0x33333333
 	label, _ := binary.Uvarint([]byte(c.Sections[sectionUnique]))
-	return uint64(c.Snapshot().Filter) == label^mask
+	return uint64(c.Snapshot().UniqueLabel) == label^mask
 }
 
 // isPacked reports whether the metadata of an offset is a checkpoint of version 2.

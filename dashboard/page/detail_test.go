@@ -97,7 +97,7 @@ func TestDeadLettersMatchTheTable(t *testing.T) {
 
 func TestWindowInItsGracePeriodHasEnded(t *testing.T) {
 	s := reading("p", 1, 1)
-	s.Worker.Shards[0].Closed = now.UnixNano() - 20e9
+	s.Worker.Shards[0].ClosedThrough = now.UnixNano() - 20e9
 	s.Worker.Shards[0].Grace = 15e9
 	text := strings.Replace(simple, "1s", "{size: 10s, grace: 15s}", 1)
 	shows(t, serving(t, text, nil, s), "/", "text/plain", "The window has ended", "!ends in")

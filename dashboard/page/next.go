@@ -49,12 +49,12 @@ func (s *standing) next(shard *pipeline.ShardStatus, now time.Time) *Next {
 	if window.Spans != nil {
 		return s.nextSpan(shard, now)
 	}
-	if shard.Closed == pipeline.None {
+	if shard.ClosedThrough == pipeline.None {
 		n.Text = "The first window is written once every partition has passed its end time."
 		n.list(s, waited, math.MaxInt64, now)
 		return n
 	}
-	start, end := s.Plan.SizeOf(shard.Sink).WindowAfter(shard.Closed)
+	start, end := s.Plan.SizeOf(shard.Sink).WindowAfter(shard.ClosedThrough)
 	closes := min(end, math.MaxInt64-shard.Grace) + shard.Grace // The min prevents an overflow.
 	local := inZoneOf(window, now)
 	n.Window, n.zone = span(start, end, local), zoneName(local)
@@ -87,7 +87,7 @@ func (s *standing) why(shard *pipeline.ShardStatus, waited []*pipeline.Partition
 		grace = " plus a grace period of " + dashboard.Span(time.Duration(closes-end))
 	}
 	switch late := time.Duration(clock - closes); {
-	case shard.Stopped.Reason != "":
+	case shard.Hold.Reason != "":
 		return "The window will be written " + whenResumed(shard)
 	case shard.Replaying:
 		return "The window is being restored by reading its records again."
@@ -164,7 +164,7 @@ func silentOf(shard *pipeline.ShardStatus) string {
 
 // whenResumed ends a sentence about the results of a shard that is paused, or whose sink refuses them.
 func whenResumed(shard *pipeline.ShardStatus) string {
-	if shard.Stopped.IsPaused() {
+	if shard.Hold.IsPaused() {
 		return "when the source is read again."
 	}
 	return "when the sink topic accepts results again."

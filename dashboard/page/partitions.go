@@ -136,9 +136,9 @@ func (s *standing) stateOf(shard *pipeline.ShardStatus, q *pipeline.PartitionSta
 	late := s.behind(q.Watermark, now) > dashboard.BehindAfter
 	reads := s.lagOf(q) > 0 && late
 	switch {
-	case shard.Stopped.IsPaused():
+	case shard.Hold.IsPaused():
 		return paused
-	case shard.Stopped.Reason != "":
+	case shard.Hold.Reason != "":
 		return blocked
 	case q.Applied < q.Committed:
 		return replaying

@@ -14,7 +14,7 @@ import (
 func (s *standing) nextSession(shard *pipeline.ShardStatus, now time.Time) *Next {
 	n, waited, w := s.newNext(shard), waitedFor(shard), s.Plan.Spec.Window
 	switch {
-	case shard.Stopped.Reason != "":
+	case shard.Hold.Reason != "":
 		n.Text = "Sessions will be written " + whenResumed(shard)
 	case shard.Replaying:
 		n.Text = "Open sessions are being restored by reading their records again."
@@ -25,7 +25,7 @@ func (s *standing) nextSession(shard *pipeline.ShardStatus, now time.Time) *Next
 	default:
 		n.Text = fmt.Sprintf("A session is written once all partitions are %s past its last record.", dashboard.Span(w.Session+time.Duration(shard.Grace)))
 	}
-	n.list(s, waited, max(shard.Due, shard.Closed), now)
+	n.list(s, waited, max(shard.Due, shard.ClosedThrough), now)
 	return n
 }
 

@@ -15,7 +15,7 @@ import (
 func (s *standing) nextSpan(shard *pipeline.ShardStatus, now time.Time) *Next {
 	n, spans := s.newNext(shard), s.Plan.Spec.Window.Spans
 	switch {
-	case shard.Stopped.Reason != "":
+	case shard.Hold.Reason != "":
 		n.Text = "Spans will be written " + whenResumed(shard)
 	case shard.Replaying:
 		n.Text = "Open spans are being restored by reading their records again."
@@ -28,7 +28,7 @@ func (s *standing) nextSpan(shard *pipeline.ShardStatus, now time.Time) *Next {
 	default:
 		n.Text = "A span is written once every partition has passed its end time."
 	}
-	n.list(s, slices.DeleteFunc(waitedFor(shard), func(q *pipeline.PartitionStatus) bool { return q.Waits }), max(shard.Due, shard.Closed), now)
+	n.list(s, slices.DeleteFunc(waitedFor(shard), func(q *pipeline.PartitionStatus) bool { return q.Waits }), max(shard.Due, shard.ClosedThrough), now)
 	return n
 }
 

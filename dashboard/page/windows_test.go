@@ -122,7 +122,7 @@ func TestIdleWindowSaysWhenItCloses(t *testing.T) {
 		s := reading("p", 1, 1)
 		shard := &s.Worker.Shards[0]
 		shard.Partitions[0].Idle = true
-		shard.Closed = now.Add(-8*time.Hour - idle - time.Second).UnixNano()
+		shard.ClosedThrough = now.Add(-8*time.Hour - idle - time.Second).UnixNano()
 		shard.Due = now.Add(-8*time.Hour + time.Second).UnixNano()
 		shard.ByClock = now.Add(-8*time.Hour - idle).UnixNano()
 		change(shard)
@@ -132,7 +132,7 @@ func TestIdleWindowSaysWhenItCloses(t *testing.T) {
 		}
 	}
 	later := func(shard *pipeline.ShardStatus) {
-		shard.Closed += int64(20 * time.Minute)
+		shard.ClosedThrough += int64(20 * time.Minute)
 		shard.Due += int64(time.Hour)
 	}
 	const why = "Recent records have usually arrived 8 h after their event time"
@@ -142,13 +142,13 @@ func TestIdleWindowSaysWhenItCloses(t *testing.T) {
 
 	// Without a delay, only the end of the window, grace and idle count.
 	check("1h", func(shard *pipeline.ShardStatus) {
-		shard.Closed = now.UnixNano()
+		shard.ClosedThrough = now.UnixNano()
 		shard.ByClock = now.Add(-idle).UnixNano()
 	}, "in about 1 h.", "!Recent records")
 
 	// The default idle overlaps with grace, and is no delay of the records.
 	check("1h", func(shard *pipeline.ShardStatus) {
-		shard.Closed = now.UnixNano()
+		shard.ClosedThrough = now.UnixNano()
 		shard.Grace = int64(30 * time.Second)
 		shard.BehindClock = int64(90 * time.Second)
 		shard.ByClock = now.UnixNano() - shard.BehindClock

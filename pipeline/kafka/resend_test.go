@@ -24,8 +24,8 @@ func TestDeadLettersHoldWhatDidNotCount(t *testing.T) {
 	refused := "[" + object(open, 2) + "," + object(ahead, 4) + "]"
 	w.PutTexts("mount", 0, world.Epoch, refused, strings.Join([]string{deleted, object(open, 8), object(late, 16), object(ahead, -1)}, "\n"), deleted, "")
 	sum, err := program.RunPlain(w, text, true)
-	records := engine.Fates{Aggregated: 1, LatePartial: 1, Bad: 1, Deleted: 1, Tombstones: 1}
-	rows := engine.Fates{Aggregated: 1, Late: 1, Bad: 2, Filtered: 1, Deleted: 2}
+	records := engine.Outcomes{Aggregated: 1, LatePartial: 1, Bad: 1, Deleted: 1, Tombstones: 1}
+	rows := engine.Outcomes{Aggregated: 1, Late: 1, Bad: 2, Filtered: 1, Deleted: 2}
 	if err != nil || sum.Records() != records || sum.Rows() != rows || sum.Offsets() != 4 {
 		t.Errorf("records %+v, rows %+v, %v; want %+v and %+v", sum.Records(), sum.Rows(), err, records, rows)
 	}

@@ -41,8 +41,8 @@ const usualWait = 30 * 24 * time.Hour
 
 // ExplainSpan says in words why a span has no result, and what would help.
 func ExplainSpan(e spans.Entry) Spans {
-	of := lostSpans[e.Fate]
-	s := Spans{Fate: e.Fate.String(), What: "spans have no result because " + of.what, Advice: of.advice, Example: e.Reason}
+	of := lostSpans[e.Outcome]
+	s := Spans{Fate: e.Outcome.String(), What: "spans have no result because " + of.what, Advice: of.advice, Example: e.Reason}
 	if e.Span == nil {
 		return s
 	}
@@ -51,7 +51,7 @@ func ExplainSpan(e spans.Entry) Spans {
 	if e.Span.Key != "" {
 		s.Example = "span " + e.Span.Key + " " + s.Example
 	}
-	if need := time.Unix(0, max(e.Stamp, e.Span.End)).Sub(start); e.Fate == spans.Overdue && need <= usualWait {
+	if need := time.Unix(0, max(e.Stamp, e.Span.End)).Sub(start); e.Outcome == spans.Overdue && need <= usualWait {
 		s.Advice = fmt.Sprintf("Raise window.wait to at least %v.", (need + time.Second - 1).Truncate(time.Second))
 	}
 	return s

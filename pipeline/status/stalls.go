@@ -66,7 +66,7 @@ func (p Progress) Stalled(now int64) bool { return p.Busy && now-p.Since > int64
 // ShardStall reports whether a shard has stalled. A shard that is blocked by its sink or split between workers waits
 // for a known reason, and does not count.
 func (p *Pipeline) ShardStall(s *engine.ShardStatus, now time.Time) (Stall, bool) {
-	if s.Stopped.Reason != "" || s.Torn != stream.None {
+	if s.Hold.Reason != "" || s.SplitSince != stream.None {
 		return Stall{}, false
 	}
 	progress := p.Progress[s.Shard]
@@ -86,7 +86,7 @@ func (p *Pipeline) ShardStall(s *engine.ShardStatus, now time.Time) (Stall, bool
 // overdueEnd returns a partition whose end offset the worker asks for, and of which it has had no news for longer than
 // age. It returns nil if the shard has none.
 func overdueEnd(s *engine.ShardStatus, now int64, age time.Duration) *engine.PartitionStatus {
-	if s.Stopped.Reason != "" {
+	if s.Hold.Reason != "" {
 		return nil
 	}
 	for i := range s.Partitions {

@@ -37,7 +37,7 @@ func TestShardStallsOutlastARejoin(t *testing.T) {
 func TestBrokersGetTimeToReportAnEnd(t *testing.T) {
 	const second = int64(time.Second)
 	asks := part(func(q *engine.PartitionStatus) { q.Asks = true })
-	blocked := func(s *engine.ShardStatus) { s.Stopped.Reason = "denied" }
+	blocked := func(s *engine.ShardStatus) { s.Hold.Reason = "denied" }
 	answered := part(func(q *engine.PartitionStatus) { q.End.Asked = 181 * second })
 	type step struct {
 		seconds int64

@@ -3,7 +3,6 @@ package problems
 import "slices"
 
 // This file lets the page and aggrun status explain a cause only once, however many sinks and pipelines it affects.
-// These are functions and not methods, because Problem is a part of the public API.
 
 // OnePerCause returns the first example of a problem, and the first of each other cause that is known.
 func OnePerCause(p Problem) (distinct []Example) {

@@ -31,8 +31,8 @@ type Decompressor struct {
 	brought atomic.Pointer[memory.Claim]      // the bytes since the last poll
 	buffers atomic.Pointer[batchbuffers.Pool] // nil if each batch gets new memory
 
-	refusedAt    atomic.Int64                      // when Decompress last returned ErrEnough, in ns of the clock
-	usualBackoff *func(failures int) time.Duration // kgo's default. The pointer keeps this public type comparable.
+	refusedAt    atomic.Int64                     // when Decompress last returned ErrEnough, in ns of the clock
+	usualBackoff func(failures int) time.Duration // kgo's default
 }
 
 // NewDecompressor returns a decompressor that limits batches. kgo offers one only
@@ -45,7 +45,7 @@ func NewDecompressor() (*Decompressor, error) {
 	defer client.Close()
 	d := &Decompressor{
 		Decompressor: client.OptValue(kgo.WithDecompressor).(kgo.Decompressor),
-		usualBackoff: new(client.OptValue(kgo.RetryBackoffFn).(func(int) time.Duration)),
+		usualBackoff: client.OptValue(kgo.RetryBackoffFn).(func(int) time.Duration),
 	}
 	d.brought.Store(memory.ReadBudget.Claim())
 	return d, nil
@@ -79,7 +79,7 @@ func (d *Decompressor) backoff(failures int) time.Duration {
 	if sinceRefusal.Abs() < 250*time.Millisecond { // kgo asks right after it has processed the response.
 		return 20 * time.Millisecond // It is not zero, because a request may really have failed at the same time.
 	}
-	return (*d.usualBackoff)(failures)
+	return d.usualBackoff(failures)
 }
 
 // errorOf returns the error of a fetched partition that its reader has to act on.

@@ -247,7 +247,7 @@ func (a *account) alwaysNull(s *localrun.Stage) []finding.Finding {
 	return localrun.NullWarnings(s.Plan, a.hasValue, a.absent, "With this input")
 }
 
-func (r *run) explain(s *localrun.Stage, a *account, fates engine.Fates) {
+func (r *run) explain(s *localrun.Stage, a *account, fates engine.Outcomes) {
 	grace := (time.Duration(a.behind) + time.Second).Truncate(time.Second)
 	inTime := "; sort the input by time, or " + status.AdviseGrace(&s.Plan.Spec, grace)
 	if s.Plan.Spec.Updates.Revise > 0 {

@@ -86,7 +86,7 @@ func (r *run) spanRecords(from spec.Source) (records []*kgo.Record, lines []int,
 
 // noteSpans names the first lines whose spans do not count.
 func (r *run) noteSpans(s *localrun.Stage, entries []spans.Entry, lines []int) {
-	lost := slices.DeleteFunc(entries, func(e spans.Entry) bool { return !e.Fate.Lost() })
+	lost := slices.DeleteFunc(entries, func(e spans.Entry) bool { return !e.Outcome.Lost() })
 	for _, e := range lost[:min(len(lost), mostNamed)] {
 		r.Note(r.spanError(lines[e.Offset], "in pipeline "+s.Plan.Spec.Name+", "+status.ExplainSpan(e).String()))
 	}

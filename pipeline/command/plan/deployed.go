@@ -63,7 +63,7 @@ func deployedOf(v *version, commits cluster.Commits) *deployed {
 		if known, ok := d.commits[id.Topic]; !ok || k.Largest > known.Largest {
 			d.commits[id.Topic] = k
 		}
-		if newest == nil || k.Closed > newest.Closed || k.Closed == newest.Closed && k.Fingerprint == v.Fingerprint && len(settings.Changed(k.Settings)) == 0 {
+		if newest == nil || k.CommittedThrough > newest.CommittedThrough || k.CommittedThrough == newest.CommittedThrough && k.Fingerprint == v.Fingerprint && len(settings.Changed(k.Settings)) == 0 {
 			newest = &k
 		}
 	}

@@ -106,7 +106,7 @@ func (v *version) mayRenameSinks(old checkpoint.Settings) bool {
 // hasResultsThrough reports whether recent records give results of windows that are committed as written.
 func (v *version) hasResultsThrough(sink string, k checkpoint.Checkpoint) bool {
 	return !v.leavesOutResults() && v.sample != nil && v.sample.Sinks[sink] != nil &&
-		slices.ContainsFunc(v.sample.Sinks[sink].Results, func(r localrun.Result) bool { return k.Skipped < r.End && r.End <= k.Closed })
+		slices.ContainsFunc(v.sample.Sinks[sink].Results, func(r localrun.Result) bool { return k.Skipped < r.End && r.End <= k.CommittedThrough })
 }
 
 func (c *change) checkLastFormat(d *deployed, sinks []string) {

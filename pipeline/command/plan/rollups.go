@@ -116,7 +116,7 @@ func addedAfter(positions []checkpoint.Position, size int) (closed int64, added 
 	closed = stream.None
 	for i := range positions {
 		if pos := positions[i].Sizes()[size]; pos.Added {
-			closed, added = max(closed, pos.Checkpoint.Closed), true
+			closed, added = max(closed, pos.Checkpoint.CommittedThrough), true
 		}
 	}
 	return closed, added

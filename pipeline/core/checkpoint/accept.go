@@ -11,7 +11,7 @@ import (
 // retention has removed records that open windows need. Only --accept-offsets allows that, unless they are those of a
 // lead-in (leadin.go). The pipeline then begins with the next complete window that its sink does not have.
 //
-// A shard is the set of partitions that are aggregated together. Its committed-through time (Checkpoint.Closed) says
+// A shard is the set of partitions that are aggregated together. Its committed-through time (Checkpoint.CommittedThrough) says
 // that all windows which end by then are final. A gap is the part of a partition's history that will not be read.
 // Times are in nanoseconds, and None is less than every real time.
 
@@ -63,7 +63,7 @@ func (r Rules) skipWritten(one []Position, incompleteThrough int64, o Origin) {
 	writtenThrough := r.writtenThrough(o, pos.Partition)
 	ofOtherProgram := pos.commit == nil
 	if ofOtherProgram && writtenThrough != stream.None && writtenThrough >= incompleteThrough {
-		pos.Checkpoint.Closed = writtenThrough
+		pos.Checkpoint.CommittedThrough = writtenThrough
 		pos.Checkpoint.Skipped = writtenThrough
 		// Only sessions need this, so that the records of open sessions from before that time are not late.
 		r.kind().catchUp(one, writtenThrough)

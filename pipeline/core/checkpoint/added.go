@@ -27,7 +27,7 @@ import (
 // read records up to 14:21. The rollup's sink ends at 11:00. So it continues from 11:00 if it can, else from 14:00, and
 // else from 15:00.
 //
-// A shard is the set of partitions that are aggregated together. Its committed-through time (Checkpoint.Closed) says
+// A shard is the set of partitions that are aggregated together. Its committed-through time (Checkpoint.CommittedThrough) says
 // that all windows which end by then are final. Times are in nanoseconds, and None is less than every real time.
 //
 // The effect of a change of the spec is on a scale. From specfields.Records on, windows may have other records, and
@@ -231,8 +231,8 @@ func (a addition) begunThrough(o Origin) (end int64, mayHaveLaterRecords bool) {
 		end = max(end, a.lastEndOf(k.Largest))
 		// A start such as latest leaves out records without reading them, so Largest does not cover them. They are
 		// before the committed-through time, so every window that starts before that time is skipped.
-		if k.Closed != stream.None {
-			end = max(end, a.EndOfLastStartedBefore(k.Closed))
+		if k.CommittedThrough != stream.None {
+			end = max(end, a.EndOfLastStartedBefore(k.CommittedThrough))
 		}
 	}
 	return end, mayHaveLaterRecords
@@ -287,9 +287,8 @@ func (a addition) addCommits(
 		k.Settings = a.Settings
 		// The other sections describe the state of the first size, such as its snapshot.
 		k.Sections = Sections{SectionWarnings: inheritedWarnings(&k)}
-		clear(k.laterSections[:])
 		k.Warn(warned.Before(stream.WindowsUncertain, a.missesBefore), a.Windows)
-		k.Closed = skippedThrough
+		k.CommittedThrough = skippedThrough
 		k.Skipped = skippedThrough
 		if first, ok := firstOffsets[p]; ok && first < c.Offset {
 			// moveReplay needs the clock time in case the checkpoint has no reading of it for max_future.

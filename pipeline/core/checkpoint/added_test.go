@@ -11,7 +11,7 @@ func TestAddedRollupFollowsItsSink(t *testing.T) {
 	const second = int64(1e9)
 	a := addition{
 		Rules:     Rules{Windows: stream.Windows{Size: 10 * second, Advance: 10 * second}, Sink: func(string) string { return "out" }},
-		firstSize: map[stream.Partition]Checkpoint{{Topic: "in"}: {Closed: 1005 * second}},
+		firstSize: map[stream.Partition]Checkpoint{{Topic: "in"}: {CommittedThrough: 1005 * second}},
 	}
 	for written, want := range map[int64][]int64{
 		10:   {1000 * second}, // too long ago

@@ -19,7 +19,7 @@ func TestRollupThatReturnsBetweenSplitCommits(t *testing.T) {
 		p.Rollups = []spec.Rollup{{Name: "1m", Size: time.Minute, Sink: "{topic}-1m"}}
 	})
 	metadata := func(size int, closed int64) string {
-		k := checkpoint.Checkpoint{Fingerprint: plan.Sizes()[size].Fingerprint, Replay: 1, Largest: 125e9, Closed: closed, Skipped: stream.None, Forgotten: stream.None}
+		k := checkpoint.Checkpoint{Fingerprint: plan.Sizes()[size].Fingerprint, Replay: 1, Largest: 125e9, CommittedThrough: closed, Skipped: stream.None, Forgotten: stream.None}
 		return k.Encode(3)
 	}
 	both := []checkpoint.Nested{{Metadata: metadata(0, 110e9)}, {Label: int64(time.Minute), Metadata: metadata(1, 60e9)}}
@@ -33,7 +33,7 @@ func TestRollupThatReturnsBetweenSplitCommits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if closed := max(positions[0].Rollups[0].Checkpoint.Closed, positions[1].Rollups[0].Checkpoint.Closed); closed != 120e9 {
+	if closed := max(positions[0].Rollups[0].Checkpoint.CommittedThrough, positions[1].Rollups[0].Checkpoint.CommittedThrough); closed != 120e9 {
 		t.Errorf("the rollup continues after %d s, and its sink has the windows up to 120 s", closed/1e9)
 	}
 }
@@ -45,14 +45,14 @@ func TestRollupIsAddedBeforeAnyRecordIsRead(t *testing.T) {
 		p.Window.Size = 10 * time.Second
 		p.Rollups = []spec.Rollup{{Name: "1m", Size: time.Minute, Sink: "{topic}-1m"}}
 	})
-	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 5, Largest: stream.None, Closed: 50e9, Skipped: 50e9, Forgotten: stream.None}
+	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 5, Largest: stream.None, CommittedThrough: 50e9, Skipped: 50e9, Forgotten: stream.None}
 	committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 5, Metadata: k.Encode(5)}}
 	log := FakeLog{Start: map[stream.Partition]int64{testkit.P0: 3}, Times: map[stream.Partition][]int64{testkit.P0: {35, 45}}}
 	positions, err := plan.Locate([]stream.Partition{testkit.P0}, committed, checkpoint.Origin{Now: 52e9}, log)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if closed := positions[0].Rollups[0].Checkpoint.Closed; closed != 60e9 {
+	if closed := positions[0].Rollups[0].Checkpoint.CommittedThrough; closed != 60e9 {
 		t.Errorf("the rollup begins at %d s, want 60 s", closed/1e9)
 	}
 }
@@ -69,15 +69,15 @@ func TestAddedRollupReadsARecordAheadOfTheClock(t *testing.T) {
 		p.MaxFuture = time.Hour
 		p.Rollups = []spec.Rollup{{Name: "1m", Size: time.Minute, Sink: "{topic}-1m"}}
 	})
-	k := checkpoint.Checkpoint{Fingerprint: old.Fingerprint, Replay: 6, Largest: 45e9, Closed: 40e9, Skipped: stream.None, Forgotten: stream.None}
+	k := checkpoint.Checkpoint{Fingerprint: old.Fingerprint, Replay: 6, Largest: 45e9, CommittedThrough: 40e9, Skipped: stream.None, Forgotten: stream.None}
 	committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 7, Metadata: k.Encode(7)}}
 	log := FakeLog{Start: map[stream.Partition]int64{testkit.P0: 3}, Times: map[stream.Partition][]int64{testkit.P0: {15, 25, 130, 45}}}
 	positions, err := plan.Locate([]stream.Partition{testkit.P0}, committed, checkpoint.Origin{Now: 46e9}, log)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := positions[0].Rollups[0].Checkpoint; got.Closed != 60e9 || got.Replay != 5 {
-		t.Errorf("the rollup begins at %d s and offset %d, want 60 s and offset 5", got.Closed/1e9, got.Replay)
+	if got := positions[0].Rollups[0].Checkpoint; got.CommittedThrough != 60e9 || got.Replay != 5 {
+		t.Errorf("the rollup begins at %d s and offset %d, want 60 s and offset 5", got.CommittedThrough/1e9, got.Replay)
 	}
 }
 
@@ -88,14 +88,14 @@ func TestAddedRollupBeginsWithTheFirstCompleteWindow(t *testing.T) {
 		p.Window.Size = 10 * time.Second
 		p.Rollups = []spec.Rollup{{Name: "1m", Size: time.Minute, Sink: "{topic}-1m"}}
 	})
-	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 4, Largest: 65e9, Closed: 50e9, Skipped: stream.None, Forgotten: stream.None}
+	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 4, Largest: 65e9, CommittedThrough: 50e9, Skipped: stream.None, Forgotten: stream.None}
 	committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 6, Metadata: k.Encode(6)}}
 	log := FakeLog{Start: map[stream.Partition]int64{testkit.P0: 3}, Times: map[stream.Partition][]int64{testkit.P0: {45, 55, 65}}}
 	positions, err := plan.Locate([]stream.Partition{testkit.P0}, committed, checkpoint.Origin{Now: 66e9}, log)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := positions[0].Rollups[0].Checkpoint; got.Closed != 60e9 || got.Replay != 5 {
-		t.Errorf("the rollup begins at %d s and offset %d, want 60 s and offset 5", got.Closed/1e9, got.Replay)
+	if got := positions[0].Rollups[0].Checkpoint; got.CommittedThrough != 60e9 || got.Replay != 5 {
+		t.Errorf("the rollup begins at %d s and offset %d, want 60 s and offset 5", got.CommittedThrough/1e9, got.Replay)
 	}
 }

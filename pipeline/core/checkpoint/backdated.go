@@ -88,7 +88,7 @@ func (r Rules) backdatedTables(topic string, stored *Checkpoint, committedThroug
 	old, oldFinalValues := stored.tableMarks()
 	ofFinalWindows := r.Tables(topic, stored.lastFinalTime())
 	// The hashes do not cover the windows that a later commit of another partition has made final.
-	canTell := len(oldFinalValues) > 0 && stored.Closed >= committedThrough
+	canTell := len(oldFinalValues) > 0 && stored.CommittedThrough >= committedThrough
 	for _, m := range edited {
 		sparesFinalWindows := canTell && oldFinalValues[m.indexIn(old)] == ofFinalWindows[m.indexIn(ofFinalWindows)].Values
 		if m.IsDated && !sparesFinalWindows {
@@ -100,7 +100,7 @@ func (r Rules) backdatedTables(topic string, stored *Checkpoint, committedThroug
 
 // keepsOldDatedRows reports whether the open windows of a position continue across an edit of dated tables alone.
 func keepsOldDatedRows(pos *Position) bool {
-	return pos.Takeover != nil && pos.Takeover.Fate == OldTables && !hasUndated(pos.editedTables)
+	return pos.Takeover != nil && pos.Takeover.Outcome == OldTables && !hasUndated(pos.editedTables)
 }
 
 func hasUndated(marks []TableMark) bool {

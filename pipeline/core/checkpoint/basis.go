@@ -98,7 +98,7 @@ func (r Rules) locateBases(
 		}
 		commits[shard] = append(commits[shard], topicCommit{
 			topic:            p.Topic,
-			committedThrough: stored.Closed,
+			committedThrough: stored.CommittedThrough,
 			topicsHash:       stored.Settings.topicsHash(),
 			topicCount:       stored.Basis().Topics,
 		})
@@ -111,7 +111,7 @@ func (r Rules) locateBases(
 	// Open windows that continue under --keep-open-windows or across an edit of a table without since have rows of both
 	// versions, so they have another basis too. OpenThrough is the end of the last of them.
 	for _, pos := range positions {
-		hasBothVersions := pos.Takeover != nil && (pos.Takeover.Fate == Mixed || pos.Takeover.Fate == OldTables)
+		hasBothVersions := pos.Takeover != nil && (pos.Takeover.Outcome == Mixed || pos.Takeover.Outcome == OldTables)
 		if hasBothVersions && !keepsOldDatedRows(&pos) {
 			raiseTime(since, r.Shard(pos.Partition), pos.Takeover.OpenThrough)
 		}

@@ -14,8 +14,8 @@ import (
 // as after a change of the window: it reads that window again from its own start. If the source no longer has these
 // records, the window continues from the start that it had, which is where the last written one ended.
 //
-// The committed-through time (Checkpoint.Closed) says that all windows which end by then are final, and later ones are
-// open. It is an event time in nanoseconds, or None if no window is final.
+// The committed-through time (Checkpoint.CommittedThrough) says that all windows which end by then are final, and later
+// ones are open. It is an event time in nanoseconds, or None if no window is final.
 
 // zoneData is what Takeover.Changed names if the time zone data differ.
 const zoneData = "time zone data"
@@ -39,7 +39,7 @@ func (r Rules) otherZoneData(c *Checkpoint) bool {
 	}
 	window := aspectOf(specfields.HashWindow)
 	sameWindowSpec := c.Fingerprint[window] == r.Fingerprint[window]
-	return sameWindowSpec && storedStart != CalendarMark(r.Windows, c.Closed)
+	return sameWindowSpec && storedStart != CalendarMark(r.Windows, c.CommittedThrough)
 }
 
 // keepStart adjusts a takeover whose open windows continue, if the commit was made with other time zone data.
@@ -50,13 +50,13 @@ func (r Rules) keepStart(pos *Position, committedThrough int64) {
 	if !slices.Contains(pos.Takeover.Changed, zoneData) {
 		return
 	}
-	// Fate tells the user what becomes of the open windows. pos.change is the difference from the version that made the
+	// Outcome tells the user what becomes of the open windows. pos.change is the difference from the version that made the
 	// commit, which is OtherLimits for other time zone data. After a larger change, that one is reported instead.
 	if pos.change == OtherLimits {
-		pos.Takeover.Fate = OldStart
+		pos.Takeover.Outcome = OldStart
 	}
 	ownBoundary := r.Nearest(committedThrough)
-	pos.Takeover.Closed = max(committedThrough, ownBoundary)
-	pos.Checkpoint.Closed = pos.Takeover.Closed
+	pos.Takeover.CommittedThrough = max(committedThrough, ownBoundary)
+	pos.Checkpoint.CommittedThrough = pos.Takeover.CommittedThrough
 	pos.keptStart = true // The move skips no window, so series keep their last samples (carry.go).
 }

@@ -72,9 +72,9 @@ type CarryRules struct {
 
 // Carry is where the series of a shard continue. All positions of the shard share one.
 type Carry struct {
-	// Closed is the committed-through time as of which Table has the last samples, or None.
-	Closed int64
-	Table  *carry.Table
+	// CommittedThrough is the committed-through time as of which Table has the last samples, or None.
+	CommittedThrough int64
+	Table            *carry.Table
 	// Chain says where Table is in the state topic. It is zero if no stored carry continues.
 	Chain state.Chain
 	// Rewrite says that the next commit has to write a new base, and cannot add a delta to Chain.
@@ -104,7 +104,7 @@ const (
 // CarryAfter returns a carry without samples, for the windows that end after committedThrough. firstSampleTime is as in
 // Checkpoint.FirstSample.
 func CarryAfter(committedThrough, firstSampleTime int64) *Carry {
-	c := &Carry{Closed: committedThrough, Table: carry.New()}
+	c := &Carry{CommittedThrough: committedThrough, Table: carry.New()}
 	c.restoreFirstSample(firstSampleTime)
 	return c
 }
@@ -142,20 +142,20 @@ func (r Rules) locateCarry(positions []Position, committed map[stream.Partition]
 
 		// After skipped windows, the stored samples are no longer the last ones, so the whole shard starts over. With
 		// keptStart nothing was skipped: other time zone data has only put the same boundary at a later time.
-		skipsWindows := last[shard] != nil && pos.Checkpoint.Closed > pos.Carry.Closed && !pos.keptStart
+		skipsWindows := last[shard] != nil && pos.Checkpoint.CommittedThrough > pos.Carry.CommittedThrough && !pos.keptStart
 		if skipsWindows {
-			*pos.Carry = Carry{Closed: pos.Checkpoint.Closed, Table: carry.New(), Baselines: windowsSkipped}
+			*pos.Carry = Carry{CommittedThrough: pos.Checkpoint.CommittedThrough, Table: carry.New(), Baselines: windowsSkipped}
 		}
 		pos.Carry.noteStaleColumns(pos.Lacks)
 	}
 	return r.loadCarries(byShard, o.AcceptOffsets, loader)
 }
 
-// noteStaleColumns notes the columns for which the snapshot of a partition lacks samples. Windows that end by c.Closed
-// are final, so what they lack does not matter. lacks.Through is the end of the last window that lacks samples, and
-// lacks is zero if the partition has no snapshot.
+// noteStaleColumns notes the columns for which the snapshot of a partition lacks samples. Windows that end by
+// c.CommittedThrough are final, so what they lack does not matter. lacks.Through is the end of the last window that
+// lacks samples, and lacks is zero if the partition has no snapshot.
 func (c *Carry) noteStaleColumns(lacks Lacks) {
-	if lacks.Through <= c.Closed {
+	if lacks.Through <= c.CommittedThrough {
 		return
 	}
 	for _, name := range lacks.Columns {
@@ -216,7 +216,7 @@ func laterCarry(a, b *Checkpoint) bool {
 	_, pointerA := a.Carried()
 	_, pointerB := b.Carried()
 	// Written is the clock time at which the base of a chain was written.
-	return cmp.Or(cmp.Compare(a.Closed, b.Closed), cmp.Compare(pointerA.Written, pointerB.Written)) > 0
+	return cmp.Or(cmp.Compare(a.CommittedThrough, b.CommittedThrough), cmp.Compare(pointerA.Written, pointerB.Written)) > 0
 }
 
 // carryChanges returns, by shard, the difference from the version that stored its last carry. last is the result of
@@ -261,7 +261,7 @@ func (r Rules) carryChanges(
 // made no commit for the shard. Then pos, which is one of its positions, tells whether windows came before. change is
 // the difference from the version that stored last, and keepOpen is --keep-open-windows.
 func (r Rules) carryOf(last *Checkpoint, change Difference, pos *Position, keepOpen bool) *Carry {
-	c := &Carry{Closed: stream.None, Table: carry.New(), firstSampleTime: stream.None}
+	c := &Carry{CommittedThrough: stream.None, Table: carry.New(), firstSampleTime: stream.None}
 	if last == nil {
 		if pos.Takeover != nil { // The shard resumes after the last window in its sink.
 			c.Baselines = noCommits
@@ -272,7 +272,7 @@ func (r Rules) carryOf(last *Checkpoint, change Difference, pos *Position, keepO
 	}
 
 	mark, pointer := last.Carried()
-	c.Closed = last.Closed
+	c.CommittedThrough = last.CommittedThrough
 	if change.KeepsSeries(keepOpen) {
 		c.Chain.Pointer = pointer
 		c.change = change
@@ -281,7 +281,7 @@ func (r Rules) carryOf(last *Checkpoint, change Difference, pos *Position, keepO
 		if pointer.IsZero() { // An upgrade can have set this time before the first samples are stored.
 			c.restoreFirstSample(c.firstSampleTime)
 		}
-	} else if c.Closed != stream.None {
+	} else if c.CommittedThrough != stream.None {
 		c.Baselines = otherSeries
 	}
 	return c

@@ -15,7 +15,7 @@ import (
 func TestLocateMissesCarryWithoutLoading(t *testing.T) {
 	plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.Operations = []string{"increase"} })
 	log := FakeLog{Start: map[stream.Partition]int64{}, Times: map[stream.Partition][]int64{testkit.P0: {5, 11}}}
-	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 1, Largest: 11e9, Closed: 10e9, Skipped: stream.None, Forgotten: stream.None}
+	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 1, Largest: 11e9, CommittedThrough: 10e9, Skipped: stream.None, Forgotten: stream.None}
 	k.Sections[checkpoint.SectionCarry] = checkpoint.CarrySection(plan.CarryMark, state.Pointer{First: 5, Base: 1, Head: 1}, stream.None)
 	f := func(end int64, accept, refused bool) {
 		t.Helper()

@@ -144,15 +144,15 @@ func (d Difference) KeepsSeries(keepOpen bool) bool {
 	return d <= OtherFields || d.KeepsWindows(keepOpen)
 }
 
-// Fate is what becomes of a partition's open windows when another version takes over. It does not say everything:
+// Outcome is what becomes of a partition's open windows when another version takes over. It does not say everything:
 // the windows that end by Position.Incomplete are skipped, and Position.Lacks names the results that have no value in
 // windows that continue.
-type Fate uint8
+type Outcome uint8
 
-// These are the values of Fate.
+// These are the values of Outcome.
 const (
 	// Continued windows are as if this version had computed them from their start.
-	Continued Fate = iota
+	Continued Outcome = iota
 	// Recomputed windows are computed again from the source.
 	Recomputed
 	// OldLimits says that the windows continue, and lack what the old limits have refused.
@@ -168,7 +168,7 @@ const (
 )
 
 // FateIfContinued returns what becomes of open windows that continue across the difference.
-func (d Difference) FateIfContinued() Fate {
+func (d Difference) FateIfContinued() Outcome {
 	switch d {
 	case SameRows:
 		return Continued

@@ -29,15 +29,15 @@ type Checkpoint struct {
 
 	// Which windows are final.
 
-	// Closed is the committed-through time of the shard. It is an event time, or
+	// CommittedThrough is the committed-through time of the shard. It is an event time, or
 	// None if no window is final yet. The offsets of a shard can be split over several transactions, so its
 	// partitions can have different values, of which the largest counts.
-	Closed int64
+	CommittedThrough int64
 	// Skipped is the skipped-through time, an event time. The windows that end at or before it are not written from
 	// this partition's records, because they lack earlier ones, for example from before the start. It is None if no
 	// window was skipped.
 	//
-	// Invariant: Skipped <= Closed, because a skipped window is final, except in the lead-in of a carry (leadin.go).
+	// Invariant: Skipped <= CommittedThrough, because a skipped window is final, except in the lead-in of a carry (leadin.go).
 	Skipped int64
 
 	// Where a replay begins, and what it needs to repeat the decisions of the first reading.
@@ -72,8 +72,8 @@ type Checkpoint struct {
 
 	// What is known about the event times of the partition's records.
 
-	// Largest is the largest event time that was read, or None before the first record. It can be before Closed, if the
-	// partition is quiet, and ahead of the clock, if a producer's clock is fast.
+	// Largest is the largest event time that was read, or None before the first record. It can be before
+	// CommittedThrough, if the partition is quiet, and ahead of the clock, if a producer's clock is fast.
 	Largest int64
 	// Delay is a duration: how long after their event time the records usually arrive.
 	//
@@ -98,12 +98,11 @@ type Checkpoint struct {
 	// Sections holds encoded parts, which methods such as Snapshot, Written and Rollups decode.
 	//
 	// Invariant: a snapshot ends at or before the committed offset.
-	// Invariant: in a commit, Written().Through <= Closed. It can be after Skipped, because it is a value of the whole
-	// shard, and a partition that has joined later skips nothing itself.
-	// Invariant: the windows that wait for a revision end at or before Closed.
+	// Invariant: in a commit, Written().Through <= CommittedThrough. It can be after Skipped, because it is a value of
+	// the whole shard, and a partition that has joined later skips nothing itself.
+	// Invariant: the windows that wait for a revision end at or before CommittedThrough.
 	// Invariant: each of Rollups() is a checkpoint of the same offset and Topic, without rollups of its own.
-	Sections      Sections
-	laterSections [sectionCount - SectionUnchanged]string
+	Sections Sections
 }
 
 // TopicMark is a hash of a topic's id. It tells the topic from others that had its name before or will have it later.

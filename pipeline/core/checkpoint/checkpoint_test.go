@@ -16,11 +16,11 @@ import (
 )
 
 func randomCheckpoint(r *rand.Rand, done int64) Checkpoint {
-	c := Checkpoint{Replay: done - r.Int64N(1000), Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}
+	c := Checkpoint{Replay: done - r.Int64N(1000), Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None}
 	for i := range c.Fingerprint {
 		c.Fingerprint[i] = r.Uint32()
 	}
-	for _, t := range []*int64{&c.Largest, &c.Closed, &c.Skipped, &c.Forgotten} {
+	for _, t := range []*int64{&c.Largest, &c.CommittedThrough, &c.Skipped, &c.Forgotten} {
 		if r.IntN(3) > 0 {
 			*t = r.Int64() - r.Int64()
 		}
@@ -55,7 +55,7 @@ func TestCheckpointRoundTrip(t *testing.T) {
 }
 
 func TestCheckpointForeign(t *testing.T) {
-	good := Checkpoint{Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}.Encode(7)
+	good := Checkpoint{Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None}.Encode(7)
 	for _, text := range []string{
 		"", "member-1-2b3c", "AAAA", strings.Repeat("A", 4000), good[:len(good)-4], good + "AAAA",
 		"B" + good[1:], strings.ToLower(good),
@@ -126,7 +126,7 @@ func FuzzCheckpoint(f *testing.F) {
 // commits: the delay, the mark of the topic and the rest are words after those of the fingerprint, which the
 // first release skips.
 func TestCheckpointOfTheFirstRelease(t *testing.T) {
-	c := Checkpoint{Fingerprint: Fingerprint{1, 2, 3}, Replay: 90, Largest: 5e9, Delay: 7e9, Topic: 9, Settings: Settings{4, 5}, Closed: 4e9, Skipped: stream.None, Forgotten: stream.None}
+	c := Checkpoint{Fingerprint: Fingerprint{1, 2, 3}, Replay: 90, Largest: 5e9, Delay: 7e9, Topic: 9, Settings: Settings{4, 5}, CommittedThrough: 4e9, Skipped: stream.None, Forgotten: stream.None}
 	b, err := base64.StdEncoding.DecodeString(c.Encode(100))
 	if err != nil {
 		t.Fatal(err)

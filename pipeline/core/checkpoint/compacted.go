@@ -121,10 +121,10 @@ func (r Rules) CompactionCut(p stream.Partition, b Bounds, wantedTime, incomplet
 // window that is skipped because it may lack records, or None.
 func (r Rules) compactionCutOf(pos *Position, committedThrough map[string]int64, b Bounds, o Origin) *CompactionCut {
 	finalThrough, shardHasCommits := committedThrough[r.Shard(pos.Partition)]
-	// A position has a Takeover if it continues the work of another version of the spec. Closed is the time through
+	// A position has a Takeover if it continues the work of another version of the spec. CommittedThrough is the time through
 	// which that work has made windows final.
 	if pos.Takeover != nil { // This includes a shard without commits that resumes from its sink.
-		finalThrough = pos.Takeover.Closed
+		finalThrough = pos.Takeover.CommittedThrough
 	}
 
 	// A shard that continues wants the records of its open windows, and a new one those from the spec's start on.

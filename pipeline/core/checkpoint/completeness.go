@@ -176,11 +176,11 @@ func (r Rules) lastEndOf(eventTime int64) int64 {
 }
 
 // skipThrough makes a position skip the windows that end at or before end, because they are incomplete. It does nothing
-// if these windows are final already, which are those that end by Closed. Incomplete leads to a warning.
+// if these windows are final already, which are those that end by CommittedThrough. Incomplete leads to a warning.
 func (pos *Position) skipThrough(end int64) {
-	if end > pos.Checkpoint.Closed {
+	if end > pos.Checkpoint.CommittedThrough {
 		pos.Incomplete = end
-		pos.Checkpoint.Closed = end
+		pos.Checkpoint.CommittedThrough = end
 		pos.Checkpoint.Skipped = max(pos.Checkpoint.Skipped, end)
 	}
 }

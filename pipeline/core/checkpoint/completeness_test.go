@@ -61,8 +61,8 @@ func outcome(ps []checkpoint.Position, err error) string {
 	case ps[0].Incomplete == stream.None && ps[0].Checkpoint.Skipped == stream.None:
 		return "whole"
 	case ps[0].Incomplete == stream.None:
-		return fmt.Sprint("begins at ", ps[0].Checkpoint.Closed/1e9/day)
-	case ps[0].Incomplete != ps[0].Checkpoint.Closed || ps[0].Incomplete != ps[0].Checkpoint.Skipped:
+		return fmt.Sprint("begins at ", ps[0].Checkpoint.CommittedThrough/1e9/day)
+	case ps[0].Incomplete != ps[0].Checkpoint.CommittedThrough || ps[0].Incomplete != ps[0].Checkpoint.Skipped:
 		return "names other windows than it skips"
 	}
 	return fmt.Sprint("skips to ", ps[0].Incomplete/1e9/day)
@@ -95,7 +95,7 @@ func TestFirstStartOnTrimmedLogs(t *testing.T) {
 func commitOf(t *testing.T, replay, largest int64, topic checkpoint.TopicMark) map[stream.Partition]checkpoint.Committed {
 	k := checkpoint.Checkpoint{
 		Fingerprint: testkit.Compiled(t, daily).Fingerprint, Replay: replay, Largest: OrNever(largest),
-		Closed: 100 * day * 1e9, Skipped: stream.None, Forgotten: stream.None, Topic: 1,
+		CommittedThrough: 100 * day * 1e9, Skipped: stream.None, Forgotten: stream.None, Topic: 1,
 	}
 	return map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 20, Metadata: k.Encode(20), Topic: topic}}
 }
@@ -204,7 +204,7 @@ func TestUnreadRecordsAreRemovedAfterASkip(t *testing.T) {
 	} {
 		k := checkpoint.Checkpoint{
 			Fingerprint: plan.Fingerprint, Replay: 20, Largest: OrNever(c.largest),
-			Closed: 98 * day * 1e9, Skipped: 98 * day * 1e9, Forgotten: stream.None,
+			CommittedThrough: 98 * day * 1e9, Skipped: 98 * day * 1e9, Forgotten: stream.None,
 		}
 		k.Sections[checkpoint.SectionWritten] = checkpoint.Written{Through: OrNever(c.written)}.Section()
 		committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 20, Metadata: k.Encode(20)}}
@@ -213,7 +213,7 @@ func TestUnreadRecordsAreRemovedAfterASkip(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		if got := ps[0].Checkpoint.Closed / 1e9 / day; got != c.want {
+		if got := ps[0].Checkpoint.CommittedThrough / 1e9 / day; got != c.want {
 			t.Errorf("%s: skips to day %d, want %d", name, got, c.want)
 		}
 	}

@@ -15,7 +15,7 @@
 //
 // Take windows of one minute. A worker has written the windows up to 12:05, and has applied the records before offset
 // 940. The first record of the open window from 12:05 to 12:06 is at offset 900. The worker commits offset 940 with
-// a checkpoint in which Closed is 12:05 and Replay is 900:
+// a checkpoint in which CommittedThrough is 12:05 and Replay is 900:
 //
 //	                 Replay = 900          committed offset = 940
 //	offsets ──────────────┬─────────────────────────┬──────────────────────▶
@@ -30,7 +30,7 @@
 //
 //   - A shard is the set of partitions that are aggregated together, and that one worker owns.
 //   - The committed-through time of a shard says that all windows which end by then are final: they were written, were
-//     empty or were skipped. Later windows are open. Exported fields call this time Closed.
+//     empty or were skipped. Later windows are open.
 //   - A window is complete if it has all its records. One that may be incomplete is skipped rather than written.
 //   - A pane is a stretch of event time that no window boundary divides.
 //   - A version is a spec together with the rules of the release that runs it. In a takeover, one version continues

@@ -18,7 +18,7 @@ import (
 //	version    one byte
 //	words      their number, and then 32-bit words: the hashes of the Fingerprint, Delay, Topic, HistoryAge,
 //	           the number of Leads, the Leads, Start, the hashes of the Settings, and the Sections
-//	varints    Replay, Largest, Closed, Skipped, Forgotten
+//	varints    Replay, Largest, CommittedThrough, Skipped, Forgotten
 //	Ticks      their number, and then From and Minute of each
 //	Unknown    their number, and then Schema and Last of each
 //	checksum   the CRC-32 of all that comes before
@@ -103,7 +103,7 @@ func (c *Checkpoint) appendBytes(b []byte, offset int64) []byte {
 
 	b = binary.AppendUvarint(b, uint64(offset-c.Replay))
 	b = binary.AppendVarint(b, c.Largest)
-	b = binary.AppendVarint(b, c.Closed)
+	b = binary.AppendVarint(b, c.CommittedThrough)
 	b = binary.AppendVarint(b, c.Skipped)
 	b = binary.AppendVarint(b, c.Forgotten)
 
@@ -159,7 +159,7 @@ func (r reader) checkpoint(offset int64) Checkpoint {
 	}
 	c.Replay = offset - int64(replayed)
 	c.Largest = r.Int()
-	c.Closed = r.Int()
+	c.CommittedThrough = r.Int()
 	c.Skipped = r.Int()
 	c.Forgotten = r.Int()
 

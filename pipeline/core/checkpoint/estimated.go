@@ -161,9 +161,9 @@ func (r Rules) lostBefore(p stream.Partition, k *foundCommit, b Bounds, clock in
 	// What the commit has never read is either in final windows, or among its own doubts. With hopping windows, the open
 	// ones begin before the last final one ends.
 	sameWindows, sameRows := r.compareWithCommit(p, &k.Checkpoint)
-	neverRead := k.Closed
+	neverRead := k.CommittedThrough
 	if sameWindows {
-		neverRead = r.firstOpenTime(k.Closed)
+		neverRead = r.firstOpenTime(k.CommittedThrough)
 	}
 	neverRead = min(neverRead, max(clock, afterLargest)) // Windows can be final ahead of their time.
 	for _, doubt := range stored {

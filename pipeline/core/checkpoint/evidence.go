@@ -11,10 +11,10 @@ import (
 // be read, and completeness.go has an example. There are two cases: ofRemoved is for records that are gone from the
 // log, and ofUnread for records that the log still has. Both return the end of the last window that may be incomplete.
 //
-// The head of a log is its first few records that are left. In a checkpoint, Closed is the committed-through time (all
-// windows that end by then are final), Skipped the time up to which windows were skipped, Largest the largest event
-// time that was read, and Replay the first offset that the open windows need. Times are in nanoseconds. None is less
-// than every real time.
+// The head of a log is its first few records that are left. In a checkpoint, CommittedThrough is the committed-through
+// time (all windows that end by then are final), Skipped the time up to which windows were skipped, Largest the largest
+// event time that was read, and Replay the first offset that the open windows need. Times are in nanoseconds. None is
+// less than every real time.
 //
 // Bounds.Start is the oldest offset that a log still has, and End.High is its high watermark. Bounds.Since is 0 unless
 // the log is compacted, and is then the timestamp before which its records count as gone. lastEndOf gives the end of
@@ -250,7 +250,7 @@ func (e *evidence) byCommit(p stream.Partition, k *foundCommit, end int64) int64
 		end = max(end, e.lastEndOf(k.Largest))
 	}
 	end = min(end, e.byLargest(p, k, end, sameWindows))
-	if lostNeededRecords || end <= k.Closed {
+	if lostNeededRecords || end <= k.CommittedThrough {
 		return end
 	}
 
@@ -258,7 +258,7 @@ func (e *evidence) byCommit(p stream.Partition, k *foundCommit, end int64) int64
 	switch {
 	case sameRows:
 		// Each removed row that counts was in windows that are final.
-		return min(end, e.translateEnd(k.Closed, sameWindows))
+		return min(end, e.translateEnd(k.CommittedThrough, sameWindows))
 	case sameWindows || !e.kind().continues():
 		// Only rows that were in no window can be missing, such as those that the old version filtered out. They
 		// are taken to have expired. The second condition stands for sessions and spans.
@@ -267,7 +267,7 @@ func (e *evidence) byCommit(p stream.Partition, k *foundCommit, end int64) int64
 		if e.bounds[p].Start >= k.offset && e.sameTimes(k) {
 			latest = max(latest, k.Largest)
 		}
-		return max(k.Closed, min(end, e.lastEndOf(latest)))
+		return max(k.CommittedThrough, min(end, e.lastEndOf(latest)))
 	}
 	return end
 }
@@ -279,16 +279,16 @@ func (e *evidence) byCommit(p stream.Partition, k *foundCommit, end int64) int64
 // 13 August skips that month, the records of 31 August are still in order. So a record of a window that was skipped and
 // never written is late only if the commit had reached a later window.
 func (r Rules) isLateAfter(k *foundCommit, end int64) bool {
-	if end > k.Closed {
+	if end > k.CommittedThrough {
 		return false
 	}
-	closedSinceSkip := k.Closed > k.Skipped
+	closedSinceSkip := k.CommittedThrough > k.Skipped
 	isWritten := end <= k.Written().Through
 	if closedSinceSkip || isWritten {
 		return true
 	}
 	if k.Largest == stream.None { // The commit has read nothing, so it is taken to be in the last skipped window.
-		return end < k.Closed
+		return end < k.CommittedThrough
 	}
 	return end < r.lastEndOf(k.Largest)
 }
@@ -334,7 +334,7 @@ func (e *evidence) byLargest(p stream.Partition, k *foundCommit, fallback int64,
 	hasReadNothing := k.Largest == stream.None && k.Skipped == stream.None
 	hasOtherClockWindows := !sameWindows && e.kind().continues()
 	if hasReadNothing && hasOtherClockWindows && e.byRetention(p) < e.clock(p) {
-		return e.translateEnd(k.Closed, sameWindows)
+		return e.translateEnd(k.CommittedThrough, sameWindows)
 	}
 	return max(e.lastEndOf(k.Largest), e.translateEnd(k.Skipped, sameWindows))
 }

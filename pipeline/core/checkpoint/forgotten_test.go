@@ -31,7 +31,7 @@ func TestLostRowsGiveRepeatsMissed(t *testing.T) {
   window: 1d, operations: sum, sink: out}}`)
 	commit := func(replay, offset, closed, largest int64) map[stream.Partition]checkpoint.Committed {
 		k := checkpoint.Checkpoint{
-			Fingerprint: plan.Fingerprint, Replay: replay, Largest: largest * 1e9, Closed: closed * 1e9,
+			Fingerprint: plan.Fingerprint, Replay: replay, Largest: largest * 1e9, CommittedThrough: closed * 1e9,
 			Skipped: stream.None, Forgotten: stream.None,
 		}
 		return map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: offset, Metadata: k.Encode(offset)}}
@@ -70,14 +70,14 @@ func TestLostRowsGiveRepeatsMissed(t *testing.T) {
 
 // The month's replay begins first, so the days share its deduplicator. A skipped month asks for no earlier rows.
 func TestDaysNeedTheRowsThatASkippedMonthDoesNot(t *testing.T) {
-	skipped := checkpoint.Checkpoint{Replay: 20, Closed: 120e9, Skipped: 120e9}
+	skipped := checkpoint.Checkpoint{Replay: 20, CommittedThrough: 120e9, Skipped: 120e9}
 	skipsNow := checkpoint.Position{Checkpoint: skipped, Incomplete: 120e9}
 	skippedEarlier := checkpoint.Position{Checkpoint: skipped, Incomplete: stream.None, Takeover: &checkpoint.Takeover{}}
 	goesOn := checkpoint.Position{Checkpoint: checkpoint.Checkpoint{Replay: 20, Skipped: stream.None}, Incomplete: stream.None}
 
 	lostRows := checkpoint.Position{Checkpoint: checkpoint.Checkpoint{Replay: 30}, Forgot: true}
 	rowsInSnapshot := checkpoint.Position{Checkpoint: checkpoint.Checkpoint{Replay: 30}, Snapshot: &checkpoint.Snapshot{}}
-	rowsInSnapshot.Snapshot.Filter = 7
+	rowsInSnapshot.Snapshot.UniqueLabel = 7
 	rowsInSnapshot.Checkpoint.Sections[checkpoint.SectionUnique] = checkpoint.DedupSection(unique.Rules{Label: 7}, 0)
 
 	for name, c := range map[string]struct {

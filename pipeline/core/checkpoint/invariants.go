@@ -9,10 +9,10 @@ import (
 
 // This file checks the relations that the comments on the fields of Checkpoint and Position state. The simulators call
 // it for each commit and each position, so a comment that is no longer true makes a test fail. A running pipeline never
-// calls it. The checks are functions because the methods of both types are public API.
+// calls it.
 //
 // A replay reads records below the committed offset again, to rebuild the open windows. A window is final if it ends at
-// or before the committed-through time, Checkpoint.Closed. stream.None is less than any other time or offset.
+// or before the committed-through time, Checkpoint.CommittedThrough. stream.None is less than any other time or offset.
 
 // CheckCommit returns an error that names the first invariant which a commit of a worker breaks, or nil. It checks the
 // checkpoints of all window sizes in the metadata. offset is the committed offset.
@@ -41,8 +41,8 @@ func decodeAndCheck(metadata string, offset int64) (Checkpoint, error) {
 	if err != nil {
 		return c, fmt.Errorf("the checkpoint %q at offset %d cannot be decoded: %w", metadata, offset, err)
 	}
-	// This does not hold for a position, whose Closed can be behind that of the other partitions of its shard.
-	if c.Written().Through > c.Closed {
+	// This does not hold for a position, whose CommittedThrough can be behind that of the other partitions of its shard.
+	if c.Written().Through > c.CommittedThrough {
 		return c, brokenInvariant("in a commit, written windows are final", describeCheckpoint(&c, offset))
 	}
 	return c, checkCheckpoint(&c, offset)
@@ -143,7 +143,7 @@ var checkpointInvariants = []struct {
 	}},
 	{"only final windows wait for a revision", func(c *Checkpoint, _ int64) bool {
 		after, through := c.Unrevised()
-		return after == through || through <= c.Closed
+		return after == through || through <= c.CommittedThrough
 	}},
 	{"Delay and HistoryAge are whole seconds, and not negative", func(c *Checkpoint, _ int64) bool {
 		return c.Delay >= 0 && c.Delay%1e9 == 0 && c.HistoryAge >= 0 && c.HistoryAge%1e9 == 0
@@ -192,13 +192,13 @@ var positionInvariants = []struct {
 	// Windows that lack records.
 
 	{"incomplete windows are skipped", func(pos *Position) bool {
-		return pos.Incomplete <= max(pos.Checkpoint.Skipped, pos.Checkpoint.Spans().Whole)
+		return pos.Incomplete <= max(pos.Checkpoint.Skipped, pos.Checkpoint.Spans().CompleteFrom)
 	}},
 	{"Compacted is set only if windows are incomplete", func(pos *Position) bool {
 		return pos.Compacted == nil || pos.Incomplete != stream.None
 	}},
 	{"the last window that is written with a part of its records is still open", func(pos *Position) bool {
-		return pos.Partial == 0 || pos.Partial > pos.Checkpoint.Closed
+		return pos.Partial == 0 || pos.Partial > pos.Checkpoint.CommittedThrough
 	}},
 	{"a topic that may have been recreated is read from offset 0", func(pos *Position) bool {
 		return pos.Young == 0 || pos.Offset == 0
@@ -225,8 +225,8 @@ func describeCheckpoint(c *Checkpoint, offset int64) string {
 	_, unrevisedThrough := c.Unrevised()
 	text := fmt.Sprintf("offset %d, Replay %d, snapshot at %d, Ticks %+v, Unknown %+v, Forgotten %d, Leads %+v, ",
 		offset, c.Replay, c.Snapshot().Offset, c.Ticks, c.Unknown, c.Forgotten, c.Leads)
-	text += fmt.Sprintf("Closed %d, Skipped %d, written through %d, unrevised through %d, ",
-		c.Closed, c.Skipped, c.Written().Through, unrevisedThrough)
+	text += fmt.Sprintf("CommittedThrough %d, Skipped %d, written through %d, unrevised through %d, ",
+		c.CommittedThrough, c.Skipped, c.Written().Through, unrevisedThrough)
 	return text + fmt.Sprintf("Largest %d, Delay %d, HistoryAge %d", c.Largest, c.Delay, c.HistoryAge)
 }
 

@@ -15,16 +15,16 @@ const validOffset = 100
 // validCheckpoint returns a checkpoint that breaks no invariant.
 func validCheckpoint() Checkpoint {
 	return Checkpoint{
-		Topic:     7,
-		Closed:    60e9,
-		Skipped:   30e9,
-		Replay:    40,
-		Ticks:     []Tick{{From: 35, Minute: 1}, {From: 80, Minute: 2}},
-		Unknown:   []Unknown{{Schema: 3, Last: 99}, {Schema: 5, Last: 50}},
-		Forgotten: stream.None,
-		Largest:   70e9,
-		Delay:     2e9,
-		Leads:     Leads{{From: 45, Largest: 65e9}, {From: 99, Largest: 70e9}},
+		Topic:            7,
+		CommittedThrough: 60e9,
+		Skipped:          30e9,
+		Replay:           40,
+		Ticks:            []Tick{{From: 35, Minute: 1}, {From: 80, Minute: 2}},
+		Unknown:          []Unknown{{Schema: 3, Last: 99}, {Schema: 5, Last: 50}},
+		Forgotten:        stream.None,
+		Largest:          70e9,
+		Delay:            2e9,
+		Leads:            Leads{{From: 45, Largest: 65e9}, {From: 99, Largest: 70e9}},
 	}
 }
 
@@ -212,7 +212,7 @@ func TestValidStatesBreakNoInvariant(t *testing.T) {
 	})
 	f("incomplete spans", func(pos *Position) {
 		pos.Incomplete = 90e9
-		pos.Checkpoint.Sections[SectionSpans] = spans.State{Whole: 90e9}.Encode()
+		pos.Checkpoint.Sections[SectionSpans] = spans.State{CompleteFrom: 90e9}.Encode()
 	})
 
 	if err := checkCommitWithRollup(validCheckpoint()); err != nil {

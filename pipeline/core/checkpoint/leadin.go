@@ -12,11 +12,12 @@ import (
 // write. The lead-in is as long as one window or LeadIn.Least, whichever is longer. Take windows of 10 minutes and a
 // start at 12:05. The first window to be written begins at 12:10, so the lead-in begins at 11:10:
 //
-//	Closed    11:10   the windows up to here are final, and their records are ignored
+//	CommittedThrough    11:10   the windows up to here are final, and their records are ignored
 //	Skipped   12:10   the windows up to here get no result
 //
-// Only a lead-in has Skipped after Closed. Its windows close and are committed like any others, so it needs no more memory
-// than they do, and continues after a restart. Times are event times in nanoseconds, and None is less than every real time.
+// Only a lead-in has Skipped after CommittedThrough. Its windows close and are committed like any others, so it needs
+// no more memory than they do, and continues after a restart. Times are event times in nanoseconds, and None is less
+// than every real time.
 
 // LeadIn says how far before a window its counters and gauges need samples.
 type LeadIn struct {
@@ -101,7 +102,7 @@ func (r Rules) addLeadIn(positions []Position, bounds map[stream.Partition]Bound
 		}
 		pos.Offset = offsets[pos.Partition]
 		pos.Checkpoint.Replay = pos.Offset
-		pos.Checkpoint.Closed = r.EndOfLastStartedBefore(from)
+		pos.Checkpoint.CommittedThrough = r.EndOfLastStartedBefore(from)
 		r.markLeadIn(pos)
 		pos.Checkpoint.Warn(RollbackWarning(r.Windows, skippedThrough), r.Windows)
 	}
@@ -132,8 +133,8 @@ func OwesResults(w stream.Windows, k *Checkpoint, offset int64) bool {
 }
 
 // IsInLeadIn reports whether some open windows of a checkpoint are computed only for the series state.
-func IsInLeadIn(c *Checkpoint) bool { return c.Skipped > c.Closed }
+func IsInLeadIn(c *Checkpoint) bool { return c.Skipped > c.CommittedThrough }
 
 // WritesAfter returns the time after which the windows end that the pipeline of a checkpoint has yet to write. That is its
 // committed-through time, unless it is in a lead-in.
-func WritesAfter(c *Checkpoint) int64 { return max(c.Closed, c.Skipped) }
+func WritesAfter(c *Checkpoint) int64 { return max(c.CommittedThrough, c.Skipped) }

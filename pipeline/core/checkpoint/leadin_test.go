@@ -17,7 +17,7 @@ func dailyMeter(t *testing.T, skipped int64) (*planner.Plan, checkpoint.Checkpoi
 	const day = secondsOfDay * 1e9
 	plan := testkit.Parsed(t, "pipelines: {p: {source: a, window: 1d, aggregates: {n: increase(x)}}}")
 	return plan, checkpoint.Checkpoint{
-		Fingerprint: plan.Fingerprint, Topic: 1, Replay: 3, Largest: 10.5 * day, Closed: 10 * day, Skipped: skipped * day, Forgotten: stream.None,
+		Fingerprint: plan.Fingerprint, Topic: 1, Replay: 3, Largest: 10.5 * day, CommittedThrough: 10 * day, Skipped: skipped * day, Forgotten: stream.None,
 	}
 }
 
@@ -41,7 +41,7 @@ func TestBackfillDoesNotTakeALeadInForComplete(t *testing.T) {
 	log := FakeLog{Start: map[stream.Partition]int64{a: 3}, Times: map[stream.Partition][]int64{a: {10.4 * secondsOfDay, 10.5 * secondsOfDay}}}
 	plan, k := dailyMeter(t, 11)
 	bounds := map[stream.Partition]checkpoint.Bounds{a: {Start: 3, End: stream.End{Stable: 5, High: 5, Asked: 11.5 * secondsOfDay * 1e9}}}
-	history, err := plan.History([]stream.Partition{a}, k.Closed, nil, map[stream.Partition]checkpoint.Checkpoint{a: k}, bounds, log)
+	history, err := plan.History([]stream.Partition{a}, k.CommittedThrough, nil, map[stream.Partition]checkpoint.Checkpoint{a: k}, bounds, log)
 	if err != nil || history.IncompleteThrough != k.Skipped {
 		t.Errorf("the windows up to %d are incomplete, want %d; the error is %v", history.IncompleteThrough, k.Skipped, err)
 	}

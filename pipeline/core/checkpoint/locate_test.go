@@ -88,7 +88,7 @@ func TestLocateFresh(t *testing.T) {
 				want = c.Closed * 1e9
 			}
 			for i, p := range ps {
-				if p.Offset != c.At[i] || p.Checkpoint.Replay != c.At[i] || p.Checkpoint.Closed != want || p.Checkpoint.Skipped != want || p.Committed {
+				if p.Offset != c.At[i] || p.Checkpoint.Replay != c.At[i] || p.Checkpoint.CommittedThrough != want || p.Checkpoint.Skipped != want || p.Committed {
 					t.Errorf("%v: offset %d (want %d), %+v, want closed %d", p.Partition, p.Offset, c.At[i], p.Checkpoint, want)
 				}
 			}
@@ -103,9 +103,9 @@ func TestLocateJoinsFromTheOldestRecord(t *testing.T) {
 	log := FakeLog{Start: map[stream.Partition]int64{}, Times: map[stream.Partition][]int64{testkit.P0: {10, 20}, testkit.P1: {12, 20, 21, 24, 33}}}
 	for most, want := range map[int64][2]int64{5: {0, 0}, 4: {0, 0}, 3: {4, 4}} {
 		plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.Window.Size, p.MaxReplay = 10*time.Second, most })
-		k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 1, Largest: 20e9, Closed: 33e9, Skipped: stream.None, Forgotten: stream.None}
+		k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 1, Largest: 20e9, CommittedThrough: 33e9, Skipped: stream.None, Forgotten: stream.None}
 		ps, err := plan.Locate([]stream.Partition{testkit.P1}, map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 2, Metadata: k.Encode(2)}}, checkpoint.Origin{}, log)
-		if err != nil || ps[0].Offset != want[0] || ps[0].Unread != want[1] || ps[0].Checkpoint.Closed != 33e9 || ps[0].Checkpoint.Skipped != stream.None {
+		if err != nil || ps[0].Offset != want[0] || ps[0].Unread != want[1] || ps[0].Checkpoint.CommittedThrough != 33e9 || ps[0].Checkpoint.Skipped != stream.None {
 			t.Errorf("max_replay %d: got %+v, %v; want offset %d, and %d records not read", most, ps, err, want[0], want[1])
 		}
 	}
@@ -120,9 +120,9 @@ func TestLocateTopicMadeAnew(t *testing.T) {
 		committed, now checkpoint.TopicMark
 		at             int64
 	}{{7, 8, 0}, {7, 7, 3}, {0, 8, 3}, {7, 0, 3}} {
-		k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 3, Largest: 20e9, Closed: 20e9, Skipped: stream.None, Forgotten: stream.None, Topic: c.committed}
+		k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 3, Largest: 20e9, CommittedThrough: 20e9, Skipped: stream.None, Forgotten: stream.None, Topic: c.committed}
 		ps, err := plan.Locate([]stream.Partition{testkit.P0}, map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 3, Metadata: k.Encode(3), Topic: c.now}}, checkpoint.Origin{}, log)
-		if err != nil || ps[0].Offset != c.at || ps[0].Anew != (c.at == 0) || ps[0].Checkpoint.Closed != 20e9 || ps[0].Checkpoint.Topic != max(c.now, c.committed) {
+		if err != nil || ps[0].Offset != c.at || ps[0].Anew != (c.at == 0) || ps[0].Checkpoint.CommittedThrough != 20e9 || ps[0].Checkpoint.Topic != max(c.now, c.committed) {
 			t.Errorf("committed of topic %d, now %d: got %+v, %v; want offset %d", c.committed, c.now, ps, err, c.at)
 		}
 	}
@@ -132,7 +132,7 @@ func TestLocateTopicMadeAnew(t *testing.T) {
 // set in the middle of one, and after retention has removed records that open windows need.
 func TestLocateAcceptsWithWholeWindows(t *testing.T) {
 	plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.Window.Size = 10 * time.Second })
-	ours := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 2, Largest: 20e9, Closed: 20e9, Skipped: stream.None, Forgotten: stream.None}
+	ours := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 2, Largest: 20e9, CommittedThrough: 20e9, Skipped: stream.None, Forgotten: stream.None}
 	times := []int64{11, 14, 23, 21, 27, 36, 44}
 	for name, c := range map[string]struct {
 		commit  checkpoint.Committed
@@ -168,11 +168,11 @@ func TestLocateAcceptsWithWholeWindows(t *testing.T) {
 func TestLocateJoinsBeforeC(t *testing.T) {
 	plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.Window.Size = 10 * time.Second })
 	log := FakeLog{Start: map[stream.Partition]int64{testkit.P1: 100}, Times: map[stream.Partition][]int64{testkit.P0: {10, 20}, testkit.P1: {12, 20, 33}}}
-	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 0, Largest: 20e9, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}
+	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 0, Largest: 20e9, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None}
 	for _, start := range []spec.Start{{Kind: spec.StartEarliest}, {Kind: spec.StartLatest}, {Kind: spec.StartTime, Time: time.Unix(21, 0)}} {
 		ps, err := plan.Locate([]stream.Partition{testkit.P1}, map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 2, Metadata: k.Encode(2)}},
 			checkpoint.Origin{Start: start, Now: 100e9, Present: map[stream.Partition]bool{testkit.P0: true, testkit.P1: true}}, log)
-		if err != nil || ps[0].Offset != 100 || ps[0].Checkpoint.Closed != stream.None || ps[0].Checkpoint.Skipped != stream.None {
+		if err != nil || ps[0].Offset != 100 || ps[0].Checkpoint.CommittedThrough != stream.None || ps[0].Checkpoint.Skipped != stream.None {
 			t.Errorf("start %v: got %+v, %v; want offset 100, and no committed-through", start.Kind, ps, err)
 		}
 	}
@@ -180,7 +180,7 @@ func TestLocateJoinsBeforeC(t *testing.T) {
 
 func TestLocateResumes(t *testing.T) {
 	plan := testkit.Compiled(t, nil)
-	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 1, Largest: 20e9, Closed: 19e9, Skipped: stream.None, Forgotten: stream.None}
+	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 1, Largest: 20e9, CommittedThrough: 19e9, Skipped: stream.None, Forgotten: stream.None}
 	log := FakeLog{Start: map[stream.Partition]int64{testkit.P0: 1}, Times: map[stream.Partition][]int64{testkit.P0: {10, 20, 30}}}
 	ps, err := plan.Locate([]stream.Partition{testkit.P0}, map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 3, Epoch: 7, Metadata: k.Encode(3)}},
 		checkpoint.Origin{UntilEnd: true, Stops: map[stream.Partition]int64{testkit.P0: 4}}, log)
@@ -197,7 +197,7 @@ func TestLocateStops(t *testing.T) {
 	plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.MaxReplay = 100 })
 	other := testkit.Compiled(t, func(p *spec.Pipeline) { p.Window.Size, p.Sink.Topic = time.Minute, "all" })
 	at := func(f checkpoint.Fingerprint, replay, done int64) checkpoint.Committed {
-		return checkpoint.Committed{Offset: done, Metadata: checkpoint.Checkpoint{Fingerprint: f, Replay: replay, Largest: 1, Closed: 1, Skipped: stream.None, Forgotten: stream.None}.Encode(done)}
+		return checkpoint.Committed{Offset: done, Metadata: checkpoint.Checkpoint{Fingerprint: f, Replay: replay, Largest: 1, CommittedThrough: 1, Skipped: stream.None, Forgotten: stream.None}.Encode(done)}
 	}
 	log := FakeLog{Start: map[stream.Partition]int64{testkit.P0: 10}, Times: map[stream.Partition][]int64{testkit.P0: make([]int64, 490)}}
 	for name, c := range map[string]struct {

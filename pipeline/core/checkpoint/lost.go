@@ -77,7 +77,7 @@ func (r Rules) checkRecreated(
 	if err != nil {
 		return err
 	}
-	committedThrough := positions[0].Checkpoint.Closed // The windows that end by then are final anyway.
+	committedThrough := positions[0].Checkpoint.CommittedThrough // The windows that end by then are final anyway.
 	if incompleteThrough <= committedThrough {
 		return nil
 	}

@@ -24,7 +24,7 @@ func TestLostSpans(t *testing.T) {
 		for _, end := range c.ends {
 			ledger.Take(spans.News{Declared: []spans.Declared{{Stamp: end, Span: &stream.Span{Start: end - 5, End: end}}}}, 100, stream.None)
 		}
-		positions := []checkpoint.Position{{Committed: true, Checkpoint: checkpoint.Checkpoint{Closed: closed, Skipped: c.skipped}}}
+		positions := []checkpoint.Position{{Committed: true, Checkpoint: checkpoint.Checkpoint{CommittedThrough: closed, Skipped: c.skipped}}}
 		if got := checkpoint.LostSpans(positions, ledger, closed); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}

@@ -21,9 +21,9 @@ func TestNewDefaultOfMaxGroupsIsOnlyAnUpgrade(t *testing.T) {
 		old.MaxGroups = limit
 		committed := checkpoint.Checkpoint{
 			Fingerprint: checkpoint.FingerprintOf(old), Replay: 2,
-			Largest: 2303e9, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None,
+			Largest: 2303e9, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None,
 		}
-		state := spans.State{Settled: 2304e9, Whole: stream.None, Digest: ledger.Digest(stream.None, 2304e9)}
+		state := spans.State{Settled: 2304e9, CompleteFrom: stream.None, Digest: ledger.Digest(stream.None, 2304e9)}
 		committed.Sections[checkpoint.SectionSpans] = state.Encode()
 		if checkpoint.TakesOtherRecords(&committed, plan.Fingerprint, checkpoint.Settings{}) == isUpgrade {
 			t.Errorf("from %d: whether it counts as an upgrade is wrong", limit)

@@ -37,12 +37,12 @@ func locateSpans(t *testing.T, plan *planner.Plan, committed map[stream.Partitio
 // Each topic has a sink of its own, and only b has lost records.
 func TestTruncatedLogCostsNoSpanOfAnotherSink(t *testing.T) {
 	a, b := stream.Partition{Topic: "a"}, stream.Partition{Topic: "b"}
-	k := checkpoint.Checkpoint{Fingerprint: spansPlan(t, "min").Fingerprint, Replay: 4, Largest: 25e9, Closed: 20e9, Skipped: stream.None, Forgotten: stream.None}
+	k := checkpoint.Checkpoint{Fingerprint: spansPlan(t, "min").Fingerprint, Replay: 4, Largest: 25e9, CommittedThrough: 20e9, Skipped: stream.None, Forgotten: stream.None}
 	commit := checkpoint.Committed{Offset: 4, Metadata: k.Encode(4)}
 	log := FakeLog{Start: map[stream.Partition]int64{b: 3}, Times: map[stream.Partition][]int64{a: {5, 15, 21, 25}, b: {25}}}
 	positions := locateSpans(t, spansPlan(t, "max"), map[stream.Partition]checkpoint.Committed{a: commit, b: commit}, log, a, b)
 	for _, pos := range positions {
-		if skips := pos.Checkpoint.Spans().Whole > 20e9; skips != (pos.Partition == b) {
+		if skips := pos.Checkpoint.Spans().CompleteFrom > 20e9; skips != (pos.Partition == b) {
 			t.Errorf("%v skips the open span: %t", pos.Partition, skips)
 		}
 	}
@@ -52,11 +52,11 @@ func TestTruncatedLogCostsNoSpanOfAnotherSink(t *testing.T) {
 // still open. Other topics of the sink may have counted records in it already.
 func TestRecreatedTopicSkipsNoOpenSpan(t *testing.T) {
 	a, plan := stream.Partition{Topic: "a"}, spansPlan(t, "min")
-	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Topic: 1, Replay: 4, Largest: 25e9, Closed: 22e9, Skipped: 22e9, Forgotten: stream.None}
-	k.Sections[checkpoint.SectionSpans] = spans.State{Settled: stream.None, Whole: stream.None}.Encode()
+	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Topic: 1, Replay: 4, Largest: 25e9, CommittedThrough: 22e9, Skipped: 22e9, Forgotten: stream.None}
+	k.Sections[checkpoint.SectionSpans] = spans.State{Settled: stream.None, CompleteFrom: stream.None}.Encode()
 	committed := map[stream.Partition]checkpoint.Committed{a: {Offset: 4, Metadata: k.Encode(4), Topic: 2}}
 	pos := locateSpans(t, plan, committed, FakeLog{}, a)[0]
-	if whole := pos.Checkpoint.Spans().Whole; whole > 20e9 {
+	if whole := pos.Checkpoint.Spans().CompleteFrom; whole > 20e9 {
 		t.Errorf("spans that begin before %d s are skipped", whole/1e9)
 	}
 }
@@ -65,8 +65,8 @@ func TestRecreatedTopicSkipsNoOpenSpan(t *testing.T) {
 func TestRecreatedTopicGoesOnCatchingUpOnSessions(t *testing.T) {
 	a := stream.Partition{Topic: "a"}
 	plan := testkit.Parsed(t, "pipelines: {p: {source: a, window: {session: 5s, max: 1m}, operations: min}}")
-	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Topic: 1, Replay: 4, Largest: stream.None, Closed: 200e9, Skipped: 200e9, Forgotten: stream.None}
-	k.Sections[checkpoint.SectionSessions] = checkpoint.CatchingUp(plan.Windows, k.Closed).Encode()
+	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Topic: 1, Replay: 4, Largest: stream.None, CommittedThrough: 200e9, Skipped: 200e9, Forgotten: stream.None}
+	k.Sections[checkpoint.SectionSessions] = checkpoint.CatchingUp(plan.Windows, k.CommittedThrough).Encode()
 	committed := map[stream.Partition]checkpoint.Committed{a: {Offset: 4, Metadata: k.Encode(4), Topic: 2}}
 	positions, err := plan.Locate([]stream.Partition{a}, committed, checkpoint.Origin{Now: 300e9}, FakeLog{})
 	if err != nil {
@@ -82,7 +82,7 @@ func TestRecreatedTopicGoesOnCatchingUpOnSessions(t *testing.T) {
 func TestRecreatedTopicKnowsTheWindowsFromBeforeAResume(t *testing.T) {
 	a := stream.Partition{Topic: "a"}
 	plan := testkit.Parsed(t, "pipelines: {p: {source: a, window: 10s, operations: min}}")
-	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Topic: 1, Replay: 4, Largest: 45e9, Closed: 40e9, Skipped: 20e9, Forgotten: stream.None}
+	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Topic: 1, Replay: 4, Largest: 45e9, CommittedThrough: 40e9, Skipped: 20e9, Forgotten: stream.None}
 	k.Sections[checkpoint.SectionWritten] = checkpoint.Written{Through: 20e9, From: 3}.Section()
 	committed := map[stream.Partition]checkpoint.Committed{a: {Offset: 4, Metadata: k.Encode(4), Topic: 2}}
 	positions, err := plan.Locate([]stream.Partition{a}, committed, checkpoint.Origin{Now: 100e9}, FakeLog{})

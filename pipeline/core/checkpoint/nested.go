@@ -47,7 +47,7 @@ func Nest(sizes []Nested, committedOffset int64) string {
 	if metadata := first.Encode(committedOffset); len(metadata) <= MaxMetadata {
 		return metadata
 	}
-	if *first.section(SectionUnchanged) != "" { // Its absence only makes an audit more cautious.
+	if first.Sections[SectionUnchanged] != "" { // Its absence only makes an audit more cautious.
 		return Nest(edited(sizes, committedOffset, Checkpoint.withoutUnchanged), committedOffset)
 	}
 	// No warning is worth stopping the pipeline. Without their beginnings, the ranges cover the earlier open windows too.

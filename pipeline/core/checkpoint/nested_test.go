@@ -13,7 +13,7 @@ import (
 // nestedSizes returns what eight window sizes commit at an offset.
 func nestedSizes(k Checkpoint, done int64) (sizes []Nested) {
 	for i := range int64(8) {
-		k.Fingerprint[aspectOf(specfields.HashWindow)], k.Replay, k.Closed = uint32(i), done-1000*i, k.Largest-60e9*i
+		k.Fingerprint[aspectOf(specfields.HashWindow)], k.Replay, k.CommittedThrough = uint32(i), done-1000*i, k.Largest-60e9*i
 		sizes = append(sizes, Nested{(i + 1) * 60e9, k.Encode(done)})
 	}
 	return sizes

@@ -27,7 +27,7 @@ func locateAfter(t *testing.T, log FakeLog, change func(*spec.Pipeline)) checkpo
 	})
 	k := checkpoint.Checkpoint{
 		Fingerprint: old.Fingerprint, Replay: 3, Largest: 31e9, Delay: 60e9, Leads: checkpoint.Leads(nil).Add(3, 31e9, 3),
-		Closed: 20e9, Skipped: stream.None, Forgotten: stream.None,
+		CommittedThrough: 20e9, Skipped: stream.None, Forgotten: stream.None,
 	}
 	k.Sections[checkpoint.SectionIdentity] = old.Sources[0].IdentitySection
 	committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 7, Metadata: k.Encode(7)}}
@@ -66,8 +66,8 @@ func TestNoWindowIsSkippedForAChangeOfAnotherSource(t *testing.T) {
 		"time":  setOtherTime,
 		"where": func(p *spec.Pipeline) { p.Sources[1].Where = "a > 1" },
 	} {
-		if pos := locateAfter(t, log, change); pos.Checkpoint.Closed != 20e9 || pos.Checkpoint.Replay != 3 {
-			t.Errorf("%s: it continues after %d, and reads from offset %d", name, pos.Checkpoint.Closed, pos.Checkpoint.Replay)
+		if pos := locateAfter(t, log, change); pos.Checkpoint.CommittedThrough != 20e9 || pos.Checkpoint.Replay != 3 {
+			t.Errorf("%s: it continues after %d, and reads from offset %d", name, pos.Checkpoint.CommittedThrough, pos.Checkpoint.Replay)
 		}
 	}
 }
@@ -79,7 +79,7 @@ func TestNewRollupIgnoresAChangeOfAnotherSource(t *testing.T) {
 		p.Sources[1].Where = "a > 1"
 		p.Rollups = []spec.Rollup{{Name: "1m", Size: time.Minute, Sink: "{topic}-1m"}}
 	})
-	if closed := pos.Rollups[0].Checkpoint.Closed; closed != 60e9 {
+	if closed := pos.Rollups[0].Checkpoint.CommittedThrough; closed != 60e9 {
 		t.Errorf("the rollup begins at %d s, want 60 s", closed/1e9)
 	}
 }

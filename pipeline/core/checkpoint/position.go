@@ -4,7 +4,7 @@ import "github.com/aggrun/aggrun/pipeline/core/stream"
 
 // This file defines the position, which is the result of Locate.
 //
-// A shard is the set of partitions that are aggregated together. Its committed-through time (Checkpoint.Closed) says
+// A shard is the set of partitions that are aggregated together. Its committed-through time (Checkpoint.CommittedThrough) says
 // that all windows which end by then are final, and later windows are open. A replay reads records again in order to
 // rebuild the open windows, unless a snapshot in the state topic holds these windows.
 
@@ -31,7 +31,7 @@ type Position struct {
 	Offset int64
 	// Checkpoint is the checkpoint with which the worker continues: that of the commit as Locate has adjusted it, or a
 	// new one. Its Replay is the first offset that the windows read. Unlike in a commit, that is the end of the
-	// snapshot if one is used. Its Closed can be behind that of other partitions of the shard.
+	// snapshot if one is used. Its CommittedThrough can be behind that of other partitions of the shard.
 	//
 	// Invariant: Checkpoint.Replay == Offset unless Committed, because there is nothing to replay.
 	Checkpoint Checkpoint
@@ -75,7 +75,7 @@ type Position struct {
 	// backdatedTables has the dated ones among them whose edit may concern final windows (backdated.go).
 	backdatedTables []TableMark
 	// keptStart says that open windows continue although the commit was made with other time zone data. Then
-	// Checkpoint.Closed may have moved forward to where this process has the same boundary, which skips no window.
+	// Checkpoint.CommittedThrough may have moved forward to where this process has the same boundary, which skips no window.
 	keptStart bool
 
 	// Which records are missing, and which windows that affects.
@@ -101,7 +101,7 @@ type Position struct {
 	// commits. These windows are written all the same, since they have records of the other partitions. It is 0 if
 	// there is no such window.
 	//
-	// Invariant: unless Partial is 0, it is after Checkpoint.Closed, and the position is not Committed.
+	// Invariant: unless Partial is 0, it is after Checkpoint.CommittedThrough, and the position is not Committed.
 	Partial int64
 	// Young is set if the topic may have been recreated, because all its records are later than the first result in
 	// its sink (recreated.go). It is the end of the last window that would lack records then. Otherwise it is 0.

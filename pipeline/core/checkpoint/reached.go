@@ -9,7 +9,7 @@ import (
 // This file tells from the group's commits when a run under --until-end is done. A worker with nothing left to do waits
 // for that, since it may still get shards that another member gives up or has not read as far.
 //
-// A shard is the set of partitions that are aggregated together. Its committed-through time (Checkpoint.Closed) says
+// A shard is the set of partitions that are aggregated together. Its committed-through time (Checkpoint.CommittedThrough) says
 // that all windows which end by then are final. A window closes when the watermark, which is how far event time has
 // come, has passed its end by the grace period. The stop of a partition is the offset at which its log ended when the
 // run started. Times are in nanoseconds, and None is less than every real time.
@@ -51,7 +51,7 @@ func (r Rules) Reached(o Origin, committed map[stream.Partition]Committed, close
 		if !seen {
 			shard = shardAtEnd{committedThrough: stream.None, watermark: stream.None}
 		}
-		shard.committedThrough = max(shard.committedThrough, k.Closed)
+		shard.committedThrough = max(shard.committedThrough, k.CommittedThrough)
 		// A partition is idle at its stop, so it does not hold back the others.
 		shard.watermark = max(shard.watermark, k.leastWatermark(o.Now))
 		if OwesResults(r.Windows, &k, c.Offset) {

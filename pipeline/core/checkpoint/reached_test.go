@@ -16,7 +16,7 @@ import (
 func TestReachedBesideOneThatReadsOn(t *testing.T) {
 	plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.Window = spec.Window{Size: 10 * time.Second, Grace: 2 * time.Second} })
 	at := func(offset, replay, largest, closed int64) checkpoint.Committed {
-		k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: replay, Largest: largest * 1e9, Closed: closed * 1e9, Skipped: stream.None, Forgotten: stream.None}
+		k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: replay, Largest: largest * 1e9, CommittedThrough: closed * 1e9, Skipped: stream.None, Forgotten: stream.None}
 		return checkpoint.Committed{Offset: offset, Metadata: k.Encode(offset)}
 	}
 	origin := checkpoint.Origin{Now: 1000e9, Stops: map[stream.Partition]int64{testkit.P0: 40, testkit.P1: 40}}
@@ -35,10 +35,10 @@ func TestReachedBesideOneThatReadsOn(t *testing.T) {
 func TestReached(t *testing.T) {
 	plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.Window = spec.Window{Size: 10 * time.Second, Grace: 2 * time.Second} })
 	at := func(replay, largest, closed int64) checkpoint.Committed {
-		k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: replay, Largest: largest * 1e9, Closed: closed * 1e9, Skipped: stream.None, Forgotten: stream.None}
+		k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: replay, Largest: largest * 1e9, CommittedThrough: closed * 1e9, Skipped: stream.None, Forgotten: stream.None}
 		return checkpoint.Committed{Offset: 40, Metadata: k.Encode(40)}
 	}
-	empty := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}
+	empty := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None}
 	origin := checkpoint.Origin{Now: 1000e9, Stops: map[stream.Partition]int64{testkit.P0: 40, testkit.P1: 40}}
 	for name, c := range map[string]struct {
 		P0, P1     checkpoint.Committed
@@ -51,9 +51,9 @@ func TestReached(t *testing.T) {
 		"beyond, but unread":   {at(10, 35, 20), checkpoint.Committed{Offset: 42, Metadata: empty.Encode(42)}, false, false},
 		"open windows":         {at(30, 35, 33), at(40, 12, 33), true, false},
 		"nothing is open":      {at(40, 35, 40), at(40, 12, 40), true, true},
-		"no committed-through": {checkpoint.Committed{Offset: 40, Metadata: checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 10, Largest: 35e9, Closed: stream.None}.Encode(40)}, at(40, 12, 33), false, true},
+		"no committed-through": {checkpoint.Committed{Offset: 40, Metadata: checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 10, Largest: 35e9, CommittedThrough: stream.None}.Encode(40)}, at(40, 12, 33), false, true},
 		"another one's offset": {checkpoint.Committed{Offset: 40, Metadata: "theirs"}, checkpoint.Committed{Offset: 40}, true, true},
-		"a later offset":       {checkpoint.Committed{Offset: 90, Metadata: checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 80, Largest: 35e9, Closed: 33e9}.Encode(90)}, at(40, 12, 33), false, true},
+		"a later offset":       {checkpoint.Committed{Offset: 90, Metadata: checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 80, Largest: 35e9, CommittedThrough: 33e9}.Encode(90)}, at(40, 12, 33), false, true},
 	} {
 		if got := plan.Reached(origin, map[stream.Partition]checkpoint.Committed{testkit.P0: c.P0, testkit.P1: c.P1}, c.Open); got != c.Want {
 			t.Errorf("%s: %v", name, got)
@@ -68,7 +68,7 @@ func TestReached(t *testing.T) {
 // An offset of an earlier topic of this name does not show that the records of the present one are read.
 func TestOffsetOfAnEarlierTopicHasReachedNothing(t *testing.T) {
 	plan := testkit.Compiled(t, nil)
-	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Topic: 1, Replay: 40, Largest: stream.None, Closed: stream.None}
+	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Topic: 1, Replay: 40, Largest: stream.None, CommittedThrough: stream.None}
 	origin := checkpoint.Origin{Now: 1000e9, Stops: map[stream.Partition]int64{testkit.P0: 5}}
 	for topic, want := range map[checkpoint.TopicMark]bool{1: true, 2: false} {
 		committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 40, Metadata: k.Encode(40), Topic: topic}}
@@ -82,7 +82,7 @@ func TestOffsetOfAnEarlierTopicHasReachedNothing(t *testing.T) {
 // whose clock showed 33 s, must not wait for the next window: the owner may be waiting for that worker in turn.
 func TestReachedAllowsForAnotherClock(t *testing.T) {
 	plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.Window = spec.Window{Size: 10 * time.Second, Grace: 2 * time.Second} })
-	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 30, Largest: 33e9, Closed: 20e9}
+	k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 30, Largest: 33e9, CommittedThrough: 20e9}
 	committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 40, Metadata: k.Encode(40)}}
 	for now, want := range map[int64]bool{33e9: true, 60e9: false} {
 		origin := checkpoint.Origin{Now: now, Stops: map[stream.Partition]int64{testkit.P0: 40}}
@@ -99,7 +99,7 @@ func TestEndIsNotReachedWhileClosedWindowsAreLeft(t *testing.T) {
 	origin := checkpoint.Origin{Now: 1000e9, Stops: map[stream.Partition]int64{id: 10}}
 	for committedThrough, want := range map[int64]bool{80e9: false, 90e9: true} {
 		k := checkpoint.Checkpoint{
-			Fingerprint: plan.Fingerprint, Replay: 8, Largest: 95e9, Closed: committedThrough, Skipped: stream.None, Forgotten: stream.None,
+			Fingerprint: plan.Fingerprint, Replay: 8, Largest: 95e9, CommittedThrough: committedThrough, Skipped: stream.None, Forgotten: stream.None,
 		}
 		committed := map[stream.Partition]checkpoint.Committed{id: {Offset: 10, Metadata: k.Encode(10)}}
 		const closeOpen = false

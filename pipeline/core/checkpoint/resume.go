@@ -9,7 +9,7 @@ import (
 
 // This file turns the group's commits into positions, and refuses those that cannot be continued.
 //
-// A shard is the set of partitions that are aggregated together. Its committed-through time (Checkpoint.Closed) says
+// A shard is the set of partitions that are aggregated together. Its committed-through time (Checkpoint.CommittedThrough) says
 // that all windows which end by then are final, and later windows are open. A replay rebuilds the open windows by
 // reading the records from Checkpoint.Replay to the committed offset again. A snapshot in the state topic holds these
 // windows up to some offset, so that the replay can begin there.
@@ -78,8 +78,8 @@ func (r Rules) committedThroughByShard(
 			return nil, err
 		}
 		shard := r.Shard(p)
-		if latest, ok := committedThrough[shard]; !ok || k.Closed > latest {
-			committedThrough[shard] = k.Closed
+		if latest, ok := committedThrough[shard]; !ok || k.CommittedThrough > latest {
+			committedThrough[shard] = k.CommittedThrough
 		}
 	}
 	return committedThrough, nil
@@ -92,7 +92,7 @@ func (r Rules) decodeCommit(p stream.Partition, c Committed, acceptOffsets bool)
 	k, err := DecodeCheckpoint(c.Metadata, c.Offset)
 	if err == nil {
 		if r.Carry.LeadIn.Least == 0 { // Without counters and gauges, the windows of a lead-in are of no use.
-			k.Closed = WritesAfter(&k)
+			k.CommittedThrough = WritesAfter(&k)
 		}
 		return k, r.mayTakeOver(k.Fingerprint)
 	}
@@ -103,12 +103,12 @@ func (r Rules) decodeCommit(p stream.Partition, c Committed, acceptOffsets bool)
 			"you run the backfill command with --overwrite", c.Offset, c.Metadata)
 	}
 	return Checkpoint{
-		Fingerprint: r.Fingerprint,
-		Replay:      c.Offset,
-		Largest:     stream.None,
-		Closed:      stream.None,
-		Skipped:     stream.None,
-		Forgotten:   stream.None,
+		Fingerprint:      r.Fingerprint,
+		Replay:           c.Offset,
+		Largest:          stream.None,
+		CommittedThrough: stream.None,
+		Skipped:          stream.None,
+		Forgotten:        stream.None,
 	}, nil
 }
 

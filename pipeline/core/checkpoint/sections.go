@@ -38,20 +38,7 @@ const (
 // The sections are stored after the Settings. Each has a header word with its number and its length in bytes, followed
 // by its bytes, which are padded with zeros to whole words. Earlier releases skip these words, and leave them out of
 // their own commits. This release does the same with sections that it does not know.
-//
-// The length of the array is a part of a released type, so Checkpoint.laterSections has those from SectionUnchanged on.
-type Sections [SectionUnchanged]string
-
-// section returns where a checkpoint keeps the bytes of a section.
-func (c *Checkpoint) section(number Section) *string {
-	if int(number) < len(c.Sections) {
-		return &c.Sections[number]
-	}
-	return &c.laterSections[int(number)-len(c.Sections)]
-}
-
-// SetSection stores the bytes of any section in a checkpoint.
-func SetSection(c *Checkpoint, number Section, content string) { *c.section(number) = content }
+type Sections [sectionCount]string
 
 const (
 	// wordSize is the number of bytes in a word.
@@ -66,8 +53,8 @@ func wordsOf(bytes int) int { return (bytes + wordSize - 1) / wordSize }
 // sectionWords returns how many words appendSections appends.
 func (c *Checkpoint) sectionWords() int {
 	n := 0
-	for number := range sectionCount {
-		if content := *c.section(number); content != "" {
+	for _, content := range c.Sections {
+		if content != "" {
 			n += 1 + wordsOf(len(content))
 		}
 	}
@@ -76,8 +63,8 @@ func (c *Checkpoint) sectionWords() int {
 
 // appendSections appends the header word and the padded bytes of each section that is not empty.
 func (c *Checkpoint) appendSections(b []byte) []byte {
-	for number := range sectionCount {
-		if content := *c.section(number); content != "" {
+	for number, content := range c.Sections {
+		if content != "" {
 			b = binary.BigEndian.AppendUint32(b, uint32(number)<<lengthBits|uint32(len(content)))
 			b = append(b, content...)
 			padding := wordSize*wordsOf(len(content)) - len(content)
@@ -98,7 +85,7 @@ func (r reader) section(into *Checkpoint, header uint32, wordsLeft int) int {
 	}
 	content := r.Bytes(wordSize * words)
 	if number < sectionCount {
-		SetSection(into, number, string(content[:length]))
+		into.Sections[number] = string(content[:length])
 	}
 	return words
 }

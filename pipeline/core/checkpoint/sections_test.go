@@ -12,10 +12,10 @@ func TestSectionsOfAnyLengthComeBack(t *testing.T) {
 	for length := range 10 {
 		c := Checkpoint{Replay: 3, Largest: 7, Ticks: []Tick{{From: 3, Minute: 9}}}
 		for s := range int(sectionCount) {
-			SetSection(&c, Section(s), strings.Repeat("\x00\xff", length+s)[:(length+s)%7])
+			c.Sections[Section(s)] = strings.Repeat("\x00\xff", length+s)[:(length+s)%7]
 		}
 		got, err := DecodeCheckpoint(c.Encode(5), 5)
-		if err != nil || got.Sections != c.Sections || got.laterSections != c.laterSections || got.Largest != 7 || !reflect.DeepEqual(got.Ticks, c.Ticks) {
+		if err != nil || got.Sections != c.Sections || got.Largest != 7 || !reflect.DeepEqual(got.Ticks, c.Ticks) {
 			t.Errorf("got %+v, %v, want %+v", got, err, c)
 		}
 	}

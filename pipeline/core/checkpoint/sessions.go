@@ -119,10 +119,10 @@ func (k sessionKind) firstNeeded(startsAt int64) int64 { return max(k.EarliestOp
 // start completes the positions of a new shard. startsAt is the time that the spec's start asks for, or None if that is
 // not a time. incompleteThrough is the end of the last window that may lack records from before the positions, or None.
 //
-// The caller, startNewShard, has already raised Closed and Skipped to at least incompleteThrough, so the sessions that
-// close by then are skipped like other windows. A session that closes later is written, although nothing shows whether
-// it had earlier records. So Position.Incomplete is set, which leads to a warning, unless all missing records are older
-// than the start needs.
+// The caller, startNewShard, has already raised CommittedThrough and Skipped to at least incompleteThrough, so the
+// sessions that close by then are skipped like other windows. A session that closes later is written, although nothing
+// shows whether it had earlier records. So Position.Incomplete is set, which leads to a warning, unless all missing
+// records are older than the start needs.
 func (k sessionKind) start(positions []Position, startsAt, incompleteThrough int64) {
 	if startsAt != stream.None {
 		k.catchUp(positions, startsAt)
@@ -141,7 +141,7 @@ func (k sessionKind) catchUp(positions []Position, committedThrough int64) {
 	for i := range positions {
 		c := &positions[i].Checkpoint
 		s := CatchingUp(k.Windows, committedThrough)
-		s.CatchUp = c.Closed // This is later than committedThrough if windows are skipped because of retention.
+		s.CatchUp = c.CommittedThrough // This is later than committedThrough if windows are skipped because of retention.
 		c.Sections[SectionSessions] = s.Encode()
 	}
 }

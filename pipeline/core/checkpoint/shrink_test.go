@@ -95,7 +95,7 @@ func TestShrinkingOnlyWidensWarnings(t *testing.T) {
 func TestStoredPackedForm(t *testing.T) {
 	const stored = "AmKUZqAj4GpoWLD70tyPvwwbGi48Orb/3HR9kPDjmQ7XAAEAAP//"
 	c, err := DecodeCheckpoint(stored, 100)
-	if err != nil || c.Replay != 90 || c.Largest != 1.8e18 || c.Closed != 1.7e18 {
+	if err != nil || c.Replay != 90 || c.Largest != 1.8e18 || c.CommittedThrough != 1.7e18 {
 		t.Errorf("got %+v, %v", c, err)
 	}
 	for length := range len(stored) - 8 {

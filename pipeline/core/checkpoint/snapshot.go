@@ -37,12 +37,12 @@ type SnapshotRef struct {
 	// the label does not matter: any version can read the snapshot if it takes the same rows as the one that made the
 	// commit.
 	Described bool
-	// Filter is the unique.Rules.Label of the deduplication state that follows the panes, or 0 if there is none. It is
-	// set only if Described is. Despite its name, it has nothing to do with where.
-	Filter uint32
+	// UniqueLabel is the unique.Rules.Label of the deduplication state that follows the panes, or 0 if there is none. It is
+	// set only if Described is.
+	UniqueLabel uint32
 }
 
-// Section returns the encoding of a reference. Described and Filter come last, and are left out if they are not set.
+// Section returns the encoding of a reference. Described and UniqueLabel come last, and are left out if they are not set.
 func (ref SnapshotRef) Section() string {
 	b := ref.Append(nil) // the Pointer
 	b = binary.BigEndian.AppendUint64(b, ref.Label)
@@ -52,8 +52,8 @@ func (ref SnapshotRef) Section() string {
 	if ref.Described {
 		w.Bool(true)
 	}
-	if ref.Filter != 0 {
-		w.Uint(uint64(ref.Filter))
+	if ref.UniqueLabel != 0 {
+		w.Uint(uint64(ref.UniqueLabel))
 	}
 	return string(w.Bytes)
 }
@@ -76,7 +76,7 @@ func (c *Checkpoint) Snapshot() SnapshotRef {
 		ref.Described = r.Bool()
 	}
 	if r.Left() > 0 {
-		ref.Filter = uint32(r.Uint())
+		ref.UniqueLabel = uint32(r.Uint())
 	}
 	if r.Err() != nil || ref.Offset <= c.Replay {
 		return SnapshotRef{}
@@ -131,7 +131,7 @@ type Snapshot struct {
 // openSnapshot reads the header of a snapshot that the stored checkpoint points to. It also returns the stored starts of
 // the panes that are still in an open window. The snapshot is nil if its panes do not lie where this process has them.
 func (r Rules) openSnapshot(ref SnapshotRef, links [][]byte, stored *Checkpoint) (s *Snapshot, openStarts []int64) {
-	committedThrough := stored.Closed // The windows that end by then are final.
+	committedThrough := stored.CommittedThrough // The windows that end by then are final.
 	header := state.NewReader(links[1])
 	s = &Snapshot{SnapshotRef: ref, Layout: links[0]}
 	s.Refused = header.Int()

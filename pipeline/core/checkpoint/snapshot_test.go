@@ -36,7 +36,7 @@ func TestOpenMonthWhoseEndMoves(t *testing.T) {
 	var header state.Writer
 	checkpoint.AppendSnapshotHeader(&header, stream.None, []int64{start}, former)
 	for largest, continues := range map[int64]bool{start + 1: true, end - 1: true, end: false} {
-		k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Largest: largest, Closed: start, Skipped: stream.None, Forgotten: stream.None}
+		k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Largest: largest, CommittedThrough: start, Skipped: stream.None, Forgotten: stream.None}
 		k.Sections[checkpoint.SectionCalendar] = checkpoint.CalendarMark(former, start)
 		k.Sections[checkpoint.SectionSnapshot] = checkpoint.SnapshotRef{Pointer: state.Pointer{Base: 1, Head: 2}, Label: plan.SnapshotLabel(testkit.P0.Topic), Offset: 3}.Section()
 		log := FakeLog{Start: map[stream.Partition]int64{testkit.P0: 2}, Times: map[stream.Partition][]int64{testkit.P0: {start, start, largest}}}
@@ -57,14 +57,14 @@ func TestMinSampleSizeChangesAfterACommitWithoutIdentity(t *testing.T) {
 	withSize := func(size string) *planner.Plan {
 		return testkit.Parsed(t, "pipelines: {p: {source: "+testkit.P0.Topic+", window: 1h, operations: mean, small_sample: first_value, min_sample_size: "+size+"}}")
 	}
-	k := checkpoint.Checkpoint{Fingerprint: withSize("1").Fingerprint, Largest: 30e9, Closed: 0, Skipped: stream.None, Forgotten: stream.None}
+	k := checkpoint.Checkpoint{Fingerprint: withSize("1").Fingerprint, Largest: 30e9, CommittedThrough: 0, Skipped: stream.None, Forgotten: stream.None}
 	committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 3, Metadata: k.Encode(3)}}
 	log := FakeLog{Times: map[stream.Partition][]int64{testkit.P0: {10, 20, 30}}}
 	positions, err := withSize("5").Locate([]stream.Partition{testkit.P0}, committed, checkpoint.Origin{Now: 100e9}, log)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if fate := positions[0].Takeover.Fate; fate != checkpoint.Recomputed {
+	if fate := positions[0].Takeover.Outcome; fate != checkpoint.Recomputed {
 		t.Errorf("the open window has the fate %d, and should be computed again", fate)
 	}
 }

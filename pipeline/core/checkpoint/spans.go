@@ -17,11 +17,12 @@ import (
 // the positions. After Locate, the caller reads the spans that end after SpansAfter into a ledger, and calls LookBack.
 //
 // A replay reads the records below the committed offset again, from Checkpoint.Replay on. A shard is the set of
-// partitions that are aggregated together. Its committed-through time, Checkpoint.Closed, says that all spans which end
-// by then are final, and later ones are open. Times are event times in nanoseconds, and None is less than all of them.
+// partitions that are aggregated together. Its committed-through time, Checkpoint.CommittedThrough, says that all spans
+// which end by then are final, and later ones are open. Times are event times in nanoseconds, and None is less than all
+// of them.
 //
 // A position has a Takeover if it continues the commit of another version of the spec, or the results in a sink. Its
-// Incomplete is the time before which records may be missing, or None. In its spans.State, Whole is the time from which
+// Incomplete is the time before which records may be missing, or None. In its spans.State, CompleteFrom is the time from which
 // the pipeline has all records, and Settled is a time after those of all records that were applied.
 
 // spanKind has the steps of Locate that differ for spans.
@@ -60,9 +61,9 @@ func spansText(p spec.Pipeline) string {
 // SpansAfter returns the earliest committed-through time of some positions, of which there must be at least one. They
 // need the spans that end after it.
 func SpansAfter(positions []Position) int64 {
-	after := positions[0].Checkpoint.Closed
+	after := positions[0].Checkpoint.CommittedThrough
 	for i := range positions {
-		after = min(after, positions[i].Checkpoint.Closed)
+		after = min(after, positions[i].Checkpoint.CommittedThrough)
 	}
 	return after
 }
@@ -75,7 +76,7 @@ func LostSpans(positions []Position, ledger *spans.Ledger, afterTime int64) bool
 	}
 	// A committed-through time is known to be the end of a span only if it comes from writing, and not from skipping.
 	return slices.ContainsFunc(positions, func(pos Position) bool {
-		return pos.Committed && pos.Checkpoint.Closed == afterTime && afterTime > pos.Checkpoint.Skipped
+		return pos.Committed && pos.Checkpoint.CommittedThrough == afterTime && afterTime > pos.Checkpoint.Skipped
 	})
 }
 
@@ -86,19 +87,19 @@ func (r Rules) LookBack(positions []Position, ledger *spans.Ledger, o Origin, lo
 	byNeededTime := map[int64][]*Position{} // the positions that go back, by the time from which they need records
 	for i := range positions {
 		pos := &positions[i]
-		committedThrough := pos.Checkpoint.Closed
+		committedThrough := pos.Checkpoint.CommittedThrough
 		neededTime := ledger.FirstStart(committedThrough) // the earliest start of an open span, or math.MaxInt64
 		state := pos.Checkpoint.Spans()
-		state.Whole = max(state.Whole, pos.Incomplete) // Spans that begin before Whole are skipped.
+		state.CompleteFrom = max(state.CompleteFrom, pos.Incomplete) // Spans that begin before CompleteFrom are skipped.
 
 		// The digest is a checksum of the open spans in which applied records can lie.
 		digest := ledger.Digest(committedThrough, state.Settled)
 		resumesFromSink := pos.Takeover != nil && !pos.Committed
 		switch {
 		case resumesFromSink:
-			// So far Whole is at least Checkpoint.Skipped. But the sink has only the spans that end by then, and not all
+			// So far CompleteFrom is at least Checkpoint.Skipped. But the sink has only the spans that end by then, and not all
 			// that begin before. These have to be computed, unless retention has removed their records.
-			state.Whole = pos.Takeover.Removed
+			state.CompleteFrom = pos.Takeover.Removed
 		case pos.Takeover != nil && !r.onlyAdmitsMore(pos):
 			// Spans that are not declared yet can begin as early as the horizon.
 			neededTime = min(neededTime, ledger.Horizon())
@@ -187,10 +188,10 @@ func (r Rules) skipIncompleteSpans(
 	}
 	for _, pos := range positions {
 		state := pos.Checkpoint.Spans()
-		// No needed span begins before neededTime, and those that begin before Whole are skipped already.
-		skipsMore := incompleteThrough > max(neededTime, state.Whole)
+		// No needed span begins before neededTime, and those that begin before CompleteFrom are skipped already.
+		skipsMore := incompleteThrough > max(neededTime, state.CompleteFrom)
 		if skipsMore {
-			state.Whole = incompleteThrough
+			state.CompleteFrom = incompleteThrough
 			pos.Incomplete = incompleteThrough
 			pos.Checkpoint.Sections[SectionSpans] = state.Encode()
 		}
@@ -203,7 +204,7 @@ func (r Rules) skipIncompleteSpans(
 // the sink, open spans may begin before it.
 func (spanKind) inherit(c, old *Checkpoint) {
 	if old.Sections[SectionSpans] != "" {
-		state := spans.State{Settled: stream.None, Whole: max(c.Spans().Whole, old.Spans().Whole)}
+		state := spans.State{Settled: stream.None, CompleteFrom: max(c.Spans().CompleteFrom, old.Spans().CompleteFrom)}
 		c.Sections[SectionSpans] = state.Encode()
 	}
 }

@@ -18,9 +18,9 @@ func TestLookBackInALongLogWithoutATakeover(t *testing.T) {
 
 	committed := checkpoint.Checkpoint{
 		Fingerprint: plan.Fingerprint, Replay: 7,
-		Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None,
+		Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None,
 	}
-	committed.Sections[checkpoint.SectionSpans] = spans.State{Settled: 2301e9 + 1, Whole: stream.None}.Encode()
+	committed.Sections[checkpoint.SectionSpans] = spans.State{Settled: 2301e9 + 1, CompleteFrom: stream.None}.Encode()
 	commits := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 7, Metadata: committed.Encode(7)}}
 	origin := checkpoint.Origin{Now: 3000e9}
 	positions, err := plan.Locate([]stream.Partition{testkit.P0}, commits, origin, log)

@@ -163,8 +163,8 @@ func startTime(start spec.Start, now int64) (t int64, hasTime bool) {
 }
 
 // newPositions returns positions for partitions without a commit, which begin at the given offsets with nothing to
-// replay. The two times become Closed and Skipped of their checkpoints. The windows that end by skippedThrough are not
-// written from the records of these partitions.
+// replay. The two times become CommittedThrough and Skipped of their checkpoints. The windows that end by
+// skippedThrough are not written from the records of these partitions.
 func (r Rules) newPositions(
 	partitions []stream.Partition, offsets map[stream.Partition]int64, committedThrough, skippedThrough int64,
 ) []Position {
@@ -176,12 +176,12 @@ func (r Rules) newPositions(
 			Epoch:      -1,
 			Incomplete: stream.None,
 			Checkpoint: Checkpoint{
-				Fingerprint: r.Fingerprint,
-				Replay:      offsets[p],
-				Largest:     stream.None,
-				Closed:      committedThrough,
-				Skipped:     skippedThrough,
-				Forgotten:   stream.None,
+				Fingerprint:      r.Fingerprint,
+				Replay:           offsets[p],
+				Largest:          stream.None,
+				CommittedThrough: committedThrough,
+				Skipped:          skippedThrough,
+				Forgotten:        stream.None,
 			},
 		}
 	}

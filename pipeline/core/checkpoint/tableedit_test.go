@@ -25,7 +25,7 @@ func TestEditOfATableLeavesASkippedWindowAlone(t *testing.T) {
 	old := priced("1")
 	k := checkpoint.Checkpoint{
 		Fingerprint: old.Fingerprint, Settings: old.Settings, Replay: 20, Largest: noon * 1e9,
-		Closed: 101 * day * 1e9, Skipped: 101 * day * 1e9, Forgotten: stream.None,
+		CommittedThrough: 101 * day * 1e9, Skipped: 101 * day * 1e9, Forgotten: stream.None,
 	}
 	checkpoint.SetTables(&k, old.Sources[0].TableMarks)
 	committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 20, Metadata: k.Encode(20)}}
@@ -33,7 +33,7 @@ func TestEditOfATableLeavesASkippedWindowAlone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := positions[0].Takeover; got == nil || got.Fate != checkpoint.Continued {
+	if got := positions[0].Takeover; got == nil || got.Outcome != checkpoint.Continued {
 		t.Errorf("the takeover is %+v, want the windows to continue", got)
 	}
 }

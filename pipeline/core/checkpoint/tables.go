@@ -50,8 +50,8 @@ func TablesSection(marks []TableMark) string {
 	return string(b)
 }
 
-// SetTables stores the marks of a partition's tables in a checkpoint, whose Largest and Closed must be set. marksThrough
-// returns the marks up to an event time.
+// SetTables stores the marks of a partition's tables in a checkpoint, whose Largest and CommittedThrough must be set.
+// marksThrough returns the marks up to an event time.
 //
 // SectionValues has two words for each mark in SectionTables: its Values, and those up to lastFinalTime.
 func SetTables(c *Checkpoint, marksThrough func(eventTime int64) []TableMark) {
@@ -68,10 +68,10 @@ func SetTables(c *Checkpoint, marksThrough func(eventTime int64) []TableMark) {
 
 // lastFinalTime returns the latest event time that a record can have which the partition has given to a final window.
 func (c *Checkpoint) lastFinalTime() int64 {
-	if c.Closed == stream.None {
+	if c.CommittedThrough == stream.None {
 		return stream.None
 	}
-	return min(c.Largest, c.Closed-1)
+	return min(c.Largest, c.CommittedThrough-1)
 }
 
 // tableMarks returns the stored marks. finalValues has the Values of each up to lastFinalTime, and is empty if the commit
@@ -136,7 +136,7 @@ func (r Rules) editChangesFilter(topic string, stored *Checkpoint) bool {
 func (r Rules) editSparesOpenWindows(pos *Position) bool {
 	stored := &pos.Checkpoint
 	onlyTables := slices.Equal(stored.changedHashes(r.Fingerprint, r.Settings), []string{specfields.HashTables})
-	return onlyTables && !r.otherZoneData(stored) && r.lastEndOf(stored.Largest) <= stored.Closed
+	return onlyTables && !r.otherZoneData(stored) && r.lastEndOf(stored.Largest) <= stored.CommittedThrough
 }
 
 // EditedTables returns the lookups that may give other values now for the records before a position.

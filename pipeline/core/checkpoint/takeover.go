@@ -31,9 +31,9 @@ type Takeover struct {
 	// Changed names the parts of the spec in which the version that made the commit differs. It is empty if the shard
 	// resumes from its sink.
 	Changed []string
-	// Closed is the committed-through time, or None if no window is final. The windows that end after it are this
+	// CommittedThrough is the committed-through time, or None if no window is final. The windows that end after it are this
 	// version's.
-	Closed int64
+	CommittedThrough int64
 	// Lacking is set only for session windows. The sessions of the shard that end at or before it may lack records that
 	// retention has removed. It is None if there are no such sessions. This is an incomplete-through time.
 	Lacking int64
@@ -44,8 +44,8 @@ type Takeover struct {
 	// So it was searched by timestamps, which can miss records whose event time is ahead of their timestamp.
 	ByTimestamps bool
 
-	// Fate is the outcome for the open windows.
-	Fate Fate
+	// Outcome says what becomes of the open windows.
+	Outcome Outcome
 	// OpenThrough is the end of the last open window that has records of the partition, or None if there is none.
 	OpenThrough int64
 
@@ -89,11 +89,11 @@ func (r Rules) resumeFromSink(
 	r.kind().catchUp(positions, writtenThrough) // Only sessions need this, so that their earlier records are not late.
 	for i := range positions {
 		positions[i].Takeover = &Takeover{
-			Closed:      writtenThrough,
-			Lacking:     stream.None,
-			Removed:     incompleteThrough,
-			Fate:        Recomputed,
-			OpenThrough: stream.None,
+			CommittedThrough: writtenThrough,
+			Lacking:          stream.None,
+			Removed:          incompleteThrough,
+			Outcome:          Recomputed,
+			OpenThrough:      stream.None,
 		}
 		if incompleteThrough > writtenThrough {
 			positions[i].Incomplete = incompleteThrough
@@ -221,18 +221,18 @@ func (r Rules) takeoverEffect(pos *Position) specfields.Effect {
 // differences from the version that made its commit.
 func (r Rules) newTakeover(pos *Position, changed []string, committedThrough int64) *Takeover {
 	t := &Takeover{
-		Changed:     changed,
-		Closed:      committedThrough,
-		Lacking:     stream.None,
-		Fate:        Continued,
-		OpenThrough: stream.None,
+		Changed:          changed,
+		CommittedThrough: committedThrough,
+		Lacking:          stream.None,
+		Outcome:          Continued,
+		OpenThrough:      stream.None,
 	}
 	// This is the last window that holds the largest event time that the partition has read.
 	if lastWindowEnd := r.lastEndOf(pos.Checkpoint.Largest); lastWindowEnd > committedThrough {
 		t.OpenThrough = lastWindowEnd
 	}
 	if pos.NoSnapshot != "" { // The commit has a snapshot that is not used.
-		t.Fate = Recomputed
+		t.Outcome = Recomputed
 	}
 	return t
 }

@@ -46,14 +46,14 @@ func TestLocateTakesOver(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			plan := testkit.Compiled(t, func(p *spec.Pipeline) { base(p); c.Change(p) })
-			k := checkpoint.Checkpoint{Fingerprint: old.Fingerprint, Replay: 6, Largest: 31e9, Closed: OrNever(c.Closed), Skipped: stream.None, Forgotten: stream.None, Ticks: kept}
+			k := checkpoint.Checkpoint{Fingerprint: old.Fingerprint, Replay: 6, Largest: 31e9, CommittedThrough: OrNever(c.Closed), Skipped: stream.None, Forgotten: stream.None, Ticks: kept}
 			log := FakeLog{Start: map[stream.Partition]int64{testkit.P0: c.From}, Times: map[stream.Partition][]int64{testkit.P0: log.Times[testkit.P0][c.From:]}}
 			ps, err := plan.Locate([]stream.Partition{testkit.P0}, map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 7, Metadata: k.Encode(7)}}, checkpoint.Origin{Now: 100e9}, log)
 			if err != nil {
 				t.Fatal(err)
 			}
 			p, is := ps[0], ps[0].Checkpoint
-			if p.Offset != 7 || is.Fingerprint != plan.Fingerprint || is.Closed != max(k.Closed, OrNever(c.Lacking)) || p.Takeover == nil || len(p.Takeover.Changed) != 1 {
+			if p.Offset != 7 || is.Fingerprint != plan.Fingerprint || is.CommittedThrough != max(k.CommittedThrough, OrNever(c.Lacking)) || p.Takeover == nil || len(p.Takeover.Changed) != 1 {
 				t.Errorf("got %+v, takeover %+v", p, p.Takeover)
 			}
 			if is.Replay != c.Replay || is.Largest != OrNever(c.Largest) || !reflect.DeepEqual(is.Ticks, c.Ticks) || p.Incomplete != OrNever(c.Lacking) {
@@ -76,8 +76,8 @@ func TestLocateUnderOtherZoneData(t *testing.T) {
 	}
 	old := ahead(0)
 	log := FakeLog{Start: map[stream.Partition]int64{}, Times: map[stream.Partition][]int64{testkit.P0: {5, 11, 19, 21, 23}}}
-	k := checkpoint.Checkpoint{Fingerprint: old.Fingerprint, Replay: 3, Largest: 23e9, Closed: 20e9, Skipped: stream.None, Forgotten: stream.None}
-	k.Sections[checkpoint.SectionCalendar] = checkpoint.CalendarMark(old.Windows, k.Closed)
+	k := checkpoint.Checkpoint{Fingerprint: old.Fingerprint, Replay: 3, Largest: 23e9, CommittedThrough: 20e9, Skipped: stream.None, Forgotten: stream.None}
+	k.Sections[checkpoint.SectionCalendar] = checkpoint.CalendarMark(old.Windows, k.CommittedThrough)
 	locate := func(seconds int) ([]checkpoint.Position, error) {
 		return ahead(seconds).Locate([]stream.Partition{testkit.P0}, map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 5, Metadata: k.Encode(5)}}, checkpoint.Origin{Now: 100e9}, log)
 	}
@@ -118,7 +118,7 @@ func TestCheckTakeover(t *testing.T) {
 		"of a topic not asked of": {shards.Fingerprint, testkit.P1, 20, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			k := checkpoint.Checkpoint{Fingerprint: c.By, Replay: 0, Largest: 31e9, Closed: c.Closed * 1e9, Skipped: stream.None, Forgotten: stream.None, Ticks: []checkpoint.Tick{{From: 0, Minute: 1}}}
+			k := checkpoint.Checkpoint{Fingerprint: c.By, Replay: 0, Largest: 31e9, CommittedThrough: c.Closed * 1e9, Skipped: stream.None, Forgotten: stream.None, Ticks: []checkpoint.Tick{{From: 0, Minute: 1}}}
 			err := plan.CheckTakeover([]stream.Partition{testkit.P0}, map[stream.Partition]checkpoint.Committed{c.ID: {Offset: 7, Metadata: k.Encode(7)}}, checkpoint.Origin{Now: 100e9}, log)
 			stop, stops := err.(*stream.Stop)
 			if c.Want == "" && err != nil || c.Want != "" && (!stops || !strings.Contains(stop.Msg, c.Want)) {
@@ -142,7 +142,7 @@ func TestLocateTakesOverWithoutTicks(t *testing.T) {
 	old := testkit.Compiled(t, func(p *spec.Pipeline) { p.Sources[0].Time = &spec.TimeField{Field: "at", Unit: spec.Milliseconds} })
 	plan := testkit.Compiled(t, nil)
 	log := FakeLog{Start: map[stream.Partition]int64{}, Times: map[stream.Partition][]int64{testkit.P0: {5, 11}}}
-	k := checkpoint.Checkpoint{Fingerprint: old.Fingerprint, Replay: 1, Largest: 31e9, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}
+	k := checkpoint.Checkpoint{Fingerprint: old.Fingerprint, Replay: 1, Largest: 31e9, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None}
 	ps, err := plan.Locate([]stream.Partition{testkit.P0}, map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 2, Metadata: k.Encode(2)}}, checkpoint.Origin{}, log)
 	if err != nil || len(ps[0].Checkpoint.Ticks) != 1 || ps[0].Checkpoint.Ticks[0].From != 0 {
 		t.Errorf("%+v, %v", ps, err)
@@ -160,13 +160,13 @@ func TestLocateFollowsSink(t *testing.T) {
 	}
 	for i, at := range []int64{2, 5} {
 		k := ps[i].Checkpoint
-		if ps[i].Offset != at || k.Replay != at || k.Closed != 30e9 || k.Skipped != 30e9 || ps[i].Committed || ps[i].Takeover.Closed != 20e9 || ps[i].Incomplete != 30e9 {
+		if ps[i].Offset != at || k.Replay != at || k.CommittedThrough != 30e9 || k.Skipped != 30e9 || ps[i].Committed || ps[i].Takeover.CommittedThrough != 20e9 || ps[i].Incomplete != 30e9 {
 			t.Errorf("%+v, %+v", ps[i], ps[i].Takeover)
 		}
 	}
-	known := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 1, Largest: 31e9, Closed: 10e9, Skipped: stream.None, Forgotten: stream.None}
+	known := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Replay: 1, Largest: 31e9, CommittedThrough: 10e9, Skipped: stream.None, Forgotten: stream.None}
 	ps, err = plan.Locate([]stream.Partition{testkit.P1}, map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 1, Metadata: known.Encode(1)}}, checkpoint.Origin{Written: map[string]int64{"mount-az-aggregated": 20e9}}, log)
-	if err != nil || ps[0].Checkpoint.Closed != 10e9 {
+	if err != nil || ps[0].Checkpoint.CommittedThrough != 10e9 {
 		t.Errorf("what is committed counts, not the sink: %+v, %v", ps, err)
 	}
 }
@@ -177,7 +177,7 @@ func TestLocateFollowsSinkInNanoseconds(t *testing.T) {
 	plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.Window.Size, p.Window.Offset = 10*time.Second, 300 })
 	log := FakeLog{Start: map[stream.Partition]int64{}, Times: map[stream.Partition][]int64{testkit.P0: {5, 15, 25}}}
 	ps, err := plan.Locate([]stream.Partition{testkit.P0}, nil, checkpoint.Origin{Now: 100e9, Written: map[string]int64{"mount-az-aggregated": 20e9}}, log)
-	if err != nil || ps[0].Checkpoint.Closed != 20e9+300 {
+	if err != nil || ps[0].Checkpoint.CommittedThrough != 20e9+300 {
 		t.Errorf("%+v, %v", ps, err)
 	}
 }
@@ -190,7 +190,7 @@ func TestSkipOfASplitTakeoverIsInAllCheckpoints(t *testing.T) {
 	}
 	old, next := sized(10*time.Second), sized(40*time.Second)
 	commit := func(by *planner.Plan) checkpoint.Committed {
-		k := checkpoint.Checkpoint{Fingerprint: by.Fingerprint, Replay: 3, Largest: 31e9, Closed: 20e9, Skipped: stream.None, Forgotten: stream.None}
+		k := checkpoint.Checkpoint{Fingerprint: by.Fingerprint, Replay: 3, Largest: 31e9, CommittedThrough: 20e9, Skipped: stream.None, Forgotten: stream.None}
 		return checkpoint.Committed{Offset: 5, Metadata: k.Encode(5)}
 	}
 	committed := map[stream.Partition]checkpoint.Committed{testkit.P0: commit(next), testkit.P1: commit(old)}

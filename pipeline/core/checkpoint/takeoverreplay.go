@@ -59,7 +59,7 @@ func (r Rules) replayOpenWindows(
 	wouldStop := slices.ContainsFunc(positions, (*Position).isRoutine) && r.exceedsMaxReplay(positions, offsets)
 	if (!canRecompute || wouldForget || wouldStop) && canContinue {
 		for _, pos := range positions {
-			pos.Takeover.Fate = pos.change.FateIfContinued()
+			pos.Takeover.Outcome = pos.change.FateIfContinued()
 			r.keepStart(pos, committedThrough) // This matters only if the time zone data has changed.
 		}
 		return nil
@@ -67,7 +67,7 @@ func (r Rules) replayOpenWindows(
 
 	for _, pos := range positions {
 		p := pos.Partition
-		pos.Takeover.Fate = Recomputed
+		pos.Takeover.Outcome = Recomputed
 		pos.Takeover.OtherSessions = movesOpenSessions(pos)
 		pos.readsAllAgain = true
 		pos.dropSnapshot()
@@ -103,7 +103,7 @@ func (r Rules) exceedsMaxReplay(positions []*Position, offsets map[stream.Partit
 // would lose rows that deduplication remembers. The source can have all records of today, but no longer those of the
 // unique.within before.
 func (pos *Position) routineWouldForget(b Bounds) bool {
-	onlyInSnapshot := pos.HasFilter() && pos.Checkpoint.UniqueStart().Offset < b.Start
+	onlyInSnapshot := pos.HasUniqueState() && pos.Checkpoint.UniqueStart().Offset < b.Start
 	return onlyInSnapshot && pos.isRoutine()
 }
 

@@ -54,7 +54,7 @@ func TestTakeoverByField(t *testing.T) {
 				p.Sources[0].Time.Field = "sent"
 			}
 		})
-		k := checkpoint.Checkpoint{Fingerprint: testkit.Compiled(t, byField).Fingerprint, Replay: 6, Closed: 20e9, Skipped: stream.None, Leads: c.leads}
+		k := checkpoint.Checkpoint{Fingerprint: testkit.Compiled(t, byField).Fingerprint, Replay: 6, CommittedThrough: 20e9, Skipped: stream.None, Leads: c.leads}
 		metadata := k.Encode(7)
 		if c.strict {
 			metadata = asStrict(k, 7)
@@ -98,7 +98,7 @@ func TestGapsBeforeLeadingRecords(t *testing.T) {
 		log := sampledLog{FakeLog{Start: map[stream.Partition]int64{testkit.P0: c.first}, Times: map[stream.Partition][]int64{testkit.P0: {1, 12, 23}}}}
 		origin := checkpoint.Origin{Now: 500e9, Start: spec.Start{Kind: c.start}, Present: map[stream.Partition]bool{testkit.P0: true}, AcceptOffsets: true}
 		ps, err := plan.Locate([]stream.Partition{testkit.P0}, c.committed, origin, log)
-		if err != nil || ps[0].Checkpoint.Closed != c.want*1e9 {
+		if err != nil || ps[0].Checkpoint.CommittedThrough != c.want*1e9 {
 			t.Errorf("%s: %+v, %v; want committed-through at %d s", name, ps, err, c.want)
 		}
 	}

@@ -89,7 +89,7 @@ func (u Unchanged) Section() string {
 
 // UnchangedOf returns the content of SectionUnchanged, and whether the checkpoint has it.
 func UnchangedOf(c *Checkpoint) (u Unchanged, isKnown bool) {
-	r := reader{state.NewReader([]byte(*c.section(SectionUnchanged)))}
+	r := reader{state.NewReader([]byte(c.Sections[SectionUnchanged]))}
 	u = NeverChanged()
 	u.Topics = r.word()
 	hasRanges := true
@@ -108,7 +108,7 @@ func UnchangedOf(c *Checkpoint) (u Unchanged, isKnown bool) {
 func (r Rules) locateUnchanged(positions []Position, committedThrough map[string]int64, o Origin) {
 	for i := range positions {
 		pos := &positions[i]
-		through := pos.Checkpoint.Closed
+		through := pos.Checkpoint.CommittedThrough
 		ofShard, shardHasCommits := committedThrough[r.Shard(pos.Partition)]
 		if shardHasCommits {
 			through = max(through, ofShard)
@@ -128,7 +128,7 @@ func (r Rules) locateUnchanged(positions []Position, committedThrough map[string
 		case pos.Committed || pos.Anew || beginsAfterWindows:
 			u.ChangeThrough(through)
 		}
-		SetSection(&pos.Checkpoint, SectionUnchanged, u.Section())
+		pos.Checkpoint.Sections[SectionUnchanged] = u.Section()
 	}
 }
 
@@ -180,6 +180,6 @@ func (r Rules) computesOtherwise(p stream.Partition, stored *Checkpoint, through
 
 // withoutUnchanged returns a checkpoint without its SectionUnchanged, for a commit that would otherwise be too long.
 func (c Checkpoint) withoutUnchanged() Checkpoint {
-	SetSection(&c, SectionUnchanged, "")
+	c.Sections[SectionUnchanged] = ""
 	return c
 }

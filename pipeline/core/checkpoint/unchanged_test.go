@@ -19,14 +19,14 @@ func TestStoredUnchanged(t *testing.T) {
 	} {
 		content, _ := hex.DecodeString(digits)
 		k := &Checkpoint{}
-		SetSection(k, 19, string(content))
-		if got, isKnown := UnchangedOf(k); !isKnown || !reflect.DeepEqual(got, want) || want.Section() != *k.section(SectionUnchanged) {
+		k.Sections[19] = string(content)
+		if got, isKnown := UnchangedOf(k); !isKnown || !reflect.DeepEqual(got, want) || want.Section() != k.Sections[SectionUnchanged] {
 			t.Errorf("%s is %+v, and %+v is stored as %x", digits, got, want, want.Section())
 		}
 		for _, length := range []int{0, 3, 5} {
-			SetSection(k, SectionUnchanged, (string(content) + "\x80")[:length])
+			k.Sections[SectionUnchanged] = (string(content) + "\x80")[:length]
 			if got, isKnown := UnchangedOf(k); isKnown {
-				t.Errorf("the damaged section %x is read as %+v", *k.section(SectionUnchanged), got)
+				t.Errorf("the damaged section %x is read as %+v", k.Sections[SectionUnchanged], got)
 			}
 		}
 	}
@@ -54,7 +54,7 @@ func TestCheckpointsOfAShardAreMerged(t *testing.T) {
 func TestUnchangedGivesWayInLongCommits(t *testing.T) {
 	const offset = 100
 	first := Checkpoint{Replay: offset}
-	SetSection(&first, SectionUnchanged, Unchanged{Topics: 0xdeadbeef, Since: 1_764_547_200e9}.Section())
+	first.Sections[SectionUnchanged] = Unchanged{Topics: 0xdeadbeef, Since: 1_764_547_200e9}.Section()
 	var shrinker Shrinker
 	limit := len(shrinker.Shrink(first.withoutUnchanged().Encode(offset), offset, 0))
 	if got := len(shrinker.Shrink(first.Encode(offset), offset, limit)); got > limit {

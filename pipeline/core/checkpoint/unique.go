@@ -38,20 +38,19 @@ func DedupSection(rules unique.Rules, offset int64) string {
 	return unique.Start{Offset: offset, Time: stream.None}.Section(rules.Label)
 }
 
-// HasFilter reports whether the snapshot of a position holds the deduplication state that the position needs.
-// Snapshot.Filter is the label of that state, or 0 if the snapshot has none. Despite their names, neither has
-// anything to do with where.
-func (pos *Position) HasFilter() bool {
+// HasUniqueState reports whether the snapshot of a position holds the deduplication state that the position needs.
+// Snapshot.UniqueLabel is the label of that state, or 0 if the snapshot has none.
+func (pos *Position) HasUniqueState() bool {
 	_, label := unique.StartOf(pos.Checkpoint.Sections[SectionUnique])
 	if label == 0 || pos.Snapshot == nil {
 		return false
 	}
-	return unique.Opens(label, pos.Snapshot.Filter)
+	return unique.Opens(label, pos.Snapshot.UniqueLabel)
 }
 
 // firstOffset returns the first offset that one window size needs, for its windows or for deduplication.
 func (pos *Position) firstOffset() int64 {
-	if pos.HasFilter() || pos.Checkpoint.Sections[SectionUnique] == "" {
+	if pos.HasUniqueState() || pos.Checkpoint.Sections[SectionUnique] == "" {
 		return pos.Checkpoint.Replay
 	}
 	return min(pos.Checkpoint.UniqueStart().Offset, pos.Checkpoint.Replay)
@@ -61,7 +60,7 @@ func (pos *Position) firstOffset() int64 {
 // the other sizes too. Of several with the same Replay, it is the one that knows the most earlier rows.
 func (pos *Position) Earliest() *Position {
 	knowsRowsFrom := func(size *Position) int64 {
-		if size.HasFilter() {
+		if size.HasUniqueState() {
 			return -1 // A snapshot has all rows that are needed, which is better than any offset.
 		}
 		return size.firstOffset()
@@ -98,13 +97,13 @@ func (r Rules) locateDedupStarts(
 		// replayWithoutSnapshot is the Replay in the commit, for which the start was stored. Recomputed says that the
 		// open windows are computed again from the source, as after a change of the spec.
 		replayMovedBack := c.Replay < pos.replayWithoutSnapshot
-		recomputed := pos.Takeover != nil && pos.Takeover.Fate == Recomputed
+		recomputed := pos.Takeover != nil && pos.Takeover.Outcome == Recomputed
 		if storedLabel != rules.Label || replayMovedBack || recomputed {
 			c.Sections[SectionUnique] = ""
 		}
 
 		// The commit of one partition can be behind those of the others in its shard.
-		finalThrough := c.Closed
+		finalThrough := c.CommittedThrough
 		if ofShard, ok := committedThrough[r.Shard(pos.Partition)]; ok {
 			finalThrough = max(finalThrough, ofShard)
 		}
@@ -176,7 +175,7 @@ func (r Rules) clampDedupStarts(
 		logStart := bounds[pos.Partition].Start
 		start, label := unique.StartOf(c.Sections[SectionUnique])
 		startIsRemoved := label != 0 && start.Offset < logStart
-		if !startIsRemoved || pos.HasFilter() { // A snapshot that holds the rows needs no earlier records.
+		if !startIsRemoved || pos.HasUniqueState() { // A snapshot that holds the rows needs no earlier records.
 			continue
 		}
 		start.Offset = logStart

@@ -29,8 +29,8 @@ func TestUniqueCoversSessionsThatAResumeSkips(t *testing.T) {
 		t.Fatal(err)
 	}
 	k := positions[0].Checkpoint
-	if k.Closed < 800e9 || k.Replay > 300 {
-		t.Fatalf("committed-through is %d, and reading begins at offset %d", k.Closed, k.Replay)
+	if k.CommittedThrough < 800e9 || k.Replay > 300 {
+		t.Fatalf("committed-through is %d, and reading begins at offset %d", k.CommittedThrough, k.Replay)
 	}
 	if start := k.UniqueStart().Offset; start > k.Replay-100 {
 		t.Errorf("unique begins at offset %d, and reading at %d", start, k.Replay)

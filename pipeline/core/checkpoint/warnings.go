@@ -18,7 +18,7 @@ import (
 // continues from its snapshot, and the checkpoint gets "windows-old-table before 1 May". Two weeks and any number of
 // restarts later, the results of April carry that warning, and those of May do not.
 //
-// The windows that end by Checkpoint.Closed are final, and later ones are open. A replay rebuilds the open windows by
+// The windows that end by Checkpoint.CommittedThrough are final, and later ones are open. A replay rebuilds the open windows by
 // reading their records again. In a takeover, one version of the pipeline continues from the commits of another. Times
 // are in nanoseconds, and None is less than every real time.
 
@@ -77,7 +77,7 @@ func (r Rules) locateWarnings(
 		}
 		pos.Reevaluates = pos.Takeover != nil || !known || r.addedTo[pos.Partition] != nil
 
-		finalThrough := pos.Checkpoint.Closed
+		finalThrough := pos.Checkpoint.CommittedThrough
 		if ofShard, ok := committedThrough[r.Shard(pos.Partition)]; ok {
 			finalThrough = max(finalThrough, ofShard)
 		}
@@ -225,7 +225,7 @@ func (r Rules) followsResults(pos *Position, o Origin) bool {
 }
 
 // warningOfFate has the warning for open windows that continue under another version. The other fates need none.
-var warningOfFate = map[Fate]stream.Warnings{
+var warningOfFate = map[Outcome]stream.Warnings{
 	OldLimits: stream.WindowsOldLimits,
 	OldStart:  stream.WindowsOldLimits,
 	OldTables: stream.WindowsOldTable,
@@ -240,7 +240,7 @@ func (r Rules) warnOfTakeover(pos *Position, finalThrough, clock int64) {
 		return
 	}
 	begunBefore := r.begunBefore(pos, finalThrough, clock)
-	if warning, ok := warningOfFate[t.Fate]; ok {
+	if warning, ok := warningOfFate[t.Outcome]; ok {
 		r.warnBefore(pos, warning, begunBefore)
 	}
 	if t.ByTimestamps {
@@ -250,7 +250,7 @@ func (r Rules) warnOfTakeover(pos *Position, finalThrough, clock int64) {
 	// With another time, a record can move between a written window and an open one, and so count twice or never. The
 	// replay adds the windows into which the records have moved. A recomputed session may begin or end elsewhere.
 	pos.Retimed = pos.commit != nil && !r.sameTimes(pos.commit)
-	hasOtherSessions := r.Kind == spec.KindSessions && t.Fate == Recomputed
+	hasOtherSessions := r.Kind == spec.KindSessions && t.Outcome == Recomputed
 	// ChangesFutureCheck is no guide here, because the hash of the time also changes when a source is added or removed.
 	hasOtherFuture := slices.Contains(t.Changed, specfields.HashMaxFuture)
 	if pos.Retimed || hasOtherFuture || hasOtherSessions {
@@ -291,7 +291,7 @@ func (r Rules) warnOfSeries(pos *Position, finalThrough, clock int64) {
 	}
 	// Windows that continue from a snapshot keep a larger max_gap until they end. The next one inherits what their counters
 	// have concluded across longer pauses, such as the level before a glitch.
-	if r.mayChangeMaxGap(pos) && warningOfFate[pos.Takeover.Fate] != 0 {
+	if r.mayChangeMaxGap(pos) && warningOfFate[pos.Takeover.Outcome] != 0 {
 		r.warnBefore(pos, stream.WindowsUncertain, warned.Later(pos.Takeover.OpenThrough, 1))
 	}
 }
@@ -339,15 +339,15 @@ func (r Rules) firstOpenTime(committedThrough int64) int64 {
 // skipped and its days go on.
 func HasForgotten(pos *Position) bool {
 	earliest := pos.Earliest()
-	if earliest.HasFilter() { // Its snapshot has the rows.
+	if earliest.HasUniqueState() { // Its snapshot has the rows.
 		return false
 	}
 	k := &earliest.Checkpoint
-	skippedEarlier := earliest.Takeover != nil && k.Skipped != stream.None && k.Skipped == k.Closed
+	skippedEarlier := earliest.Takeover != nil && k.Skipped != stream.None && k.Skipped == k.CommittedThrough
 	skips := earliest.Incomplete != stream.None || skippedEarlier
 	return slices.ContainsFunc(pos.Sizes(), func(size *Position) bool {
 		// The rows in the snapshot of another size are not loaded, and a size that skips windows does not ask for them.
-		onlyInSnapshot := size.HasFilter() && size.Checkpoint.UniqueStart().Offset < pos.First()
+		onlyInSnapshot := size.HasUniqueState() && size.Checkpoint.UniqueStart().Offset < pos.First()
 		return size.Forgot || onlyInSnapshot && skips
 	})
 }

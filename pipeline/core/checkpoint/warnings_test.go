@@ -20,7 +20,7 @@ import (
 // warningsOf lists the warnings of a position's open windows, each with the day before which windows have it.
 func warningsOf(pos checkpoint.Position) string {
 	ranges, _ := pos.Checkpoint.Warned()
-	ranges.Forget(pos.Checkpoint.Closed)
+	ranges.Forget(pos.Checkpoint.CommittedThrough)
 	var all []string
 	for _, r := range ranges {
 		all = append(all, fmt.Sprint(r.Warning, " before ", r.To/1e9/day))
@@ -52,7 +52,7 @@ func TestLongerWindowAfterARecreatedTopic(t *testing.T) {
 	k := recreated.Checkpoint
 	stored, _ := warned.DecodeSection(k.Sections[checkpoint.SectionWarnings])
 	k.Sections[checkpoint.SectionWarnings] = warned.Section{DeletedBefore: stored.DeletedBefore}.Encode()
-	k.Closed = 102 * day * 1e9
+	k.CommittedThrough = 102 * day * 1e9
 	k.Replay = 2
 	later := checkpoint.Committed{Offset: 3, Metadata: k.Encode(3), Topic: 2}
 	log := logFrom(0, noon+1, noon+day, noon+2*day)

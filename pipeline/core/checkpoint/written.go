@@ -15,7 +15,7 @@ import (
 // So the checkpoint stores Written{Through: 14:00, From: 900}.
 //
 // A shard is the set of partitions that are aggregated together. The windows that end by its committed-through time
-// (Checkpoint.Closed) are final, and records of those that end by its skipped-through time (Checkpoint.Skipped) are
+// (Checkpoint.CommittedThrough) are final, and records of those that end by its skipped-through time (Checkpoint.Skipped) are
 // skipped. Times are in nanoseconds, and None is less than every real time.
 
 // Written is the content of SectionWritten. It says which of the windows that a partition skips are in the sink.

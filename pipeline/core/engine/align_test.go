@@ -79,7 +79,7 @@ func (l *logs) assign() []Event {
 		n := int64(len(times))
 		owned = append(owned, l.id(p))
 		positions = append(positions, checkpoint.Position{Partition: l.id(p), Stop: n, End: stream.End{Stable: n, High: n, Asked: l.now},
-			Checkpoint: checkpoint.Checkpoint{Fingerprint: l.plan.Fingerprint, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}})
+			Checkpoint: checkpoint.Checkpoint{Fingerprint: l.plan.Fingerprint, Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None}})
 	}
 	counts := map[string]int32{"mount-az": int32(len(l.times))}
 	return []Event{Synced{Owned: owned, Counts: counts}, Assigned{Positions: positions}}

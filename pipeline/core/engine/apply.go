@@ -130,7 +130,7 @@ func (p *partition) countRestOfBatch(b *stream.Batch) {
 	withValue, rows, tombstones := b.Count(firstUncounted)
 	withoutRecord := b.Next - firstUncounted - withValue - tombstones
 	p.uncommitted.counts.Further += rows - withValue
-	p.uncommitted.counts.addOutcomes(Fates{Tombstones: tombstones, Other: withoutRecord})
+	p.uncommitted.counts.addOutcomes(Outcomes{Tombstones: tombstones, Other: withoutRecord})
 }
 
 // ignoreLateBeginning takes back the event time of a partition that has had nothing but late records, such as those of a

@@ -50,7 +50,7 @@ func benchmarkApply(b *testing.B, plan *planner.Plan, rate int64, keys int) {
 	id := stream.Partition{Topic: "mount-az", ID: 0}
 	batch := testkit.BatchOf(plan, id, 0, events, fields...)
 	sh := newShard(newCommon(plan, windows.NewStore(plan)), "s", "s")
-	sh.restore(checkpoint.Position{Partition: id, Stop: stream.None, Checkpoint: checkpoint.Checkpoint{Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}}, 0)
+	sh.restore(checkpoint.Position{Partition: id, Stop: stream.None, Checkpoint: checkpoint.Checkpoint{Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None}}, 0)
 	b.ReportAllocs()
 	rounds := rounds{}
 	for b.Loop() {

@@ -64,8 +64,8 @@ func (r *Refused) refusalOf(part commitPart) (Refusal, bool) {
 	return refusal, ok && (part.hasResults || part.hasPartials)
 }
 
-// Stopped describes a shard that is blocked until its sink accepts results, or that is paused.
-type Stopped struct {
+// Hold describes a shard that is blocked until its sink accepts results, or that is paused.
+type Hold struct {
 	Shard  string
 	Sink   string // the topic that gets the shard's results
 	Reason string // why they are refused, as the client reported it, or why the shard is paused
@@ -75,7 +75,7 @@ type Stopped struct {
 }
 
 // IsPaused reports whether the shard is paused because of its source or of max_samples, and so is not retried.
-func (s Stopped) IsPaused() bool { return s.Topics != "" }
+func (s Hold) IsPaused() bool { return s.Topics != "" }
 
 // sinkBackoff is the state of a blocked shard. The copies of the shard in all window sizes share one.
 type sinkBackoff struct {
@@ -88,10 +88,10 @@ type sinkBackoff struct {
 	ofPartials   bool   // the last refusal was of partial results, not of final ones
 }
 
-// Stopped lists the shards that are blocked or paused. Those that have been released come last.
-func (w *Worker) Stopped() []Stopped {
+// Holds lists the shards that are blocked or paused. Those that have been released come last.
+func (w *Worker) Holds() []Hold {
 	size := w.firstSize() // All sizes are blocked together, so one of them is enough.
-	var all []Stopped
+	var all []Hold
 	for _, s := range size.shards {
 		if s.paused != nil {
 			all = append(all, s.paused.stopped)
@@ -105,8 +105,8 @@ func (w *Worker) Stopped() []Stopped {
 	return all
 }
 
-func (b *sinkBackoff) stopped() Stopped {
-	return Stopped{
+func (b *sinkBackoff) stopped() Hold {
+	return Hold{
 		Shard:  b.refusedShard.name,
 		Sink:   b.refusedShard.sink,
 		Reason: b.reason,

@@ -158,7 +158,7 @@ func TestWhatAChangeCosts(t *testing.T) {
 			continue
 		}
 		pos := r.located[0]
-		got := map[checkpoint.Fate]string{checkpoint.Continued: "continued", checkpoint.OldLimits: "old limits", checkpoint.Mixed: "mixed"}[pos.Takeover.Fate]
+		got := map[checkpoint.Outcome]string{checkpoint.Continued: "continued", checkpoint.OldLimits: "old limits", checkpoint.Mixed: "mixed"}[pos.Takeover.Outcome]
 		if pos.Lacks.Results != nil {
 			got += fmt.Sprint(" ", pos.Lacks.Results)
 		}
@@ -237,7 +237,7 @@ func TestOpenMonthWhoseStartMoves(t *testing.T) {
 				moved.plan.Windows = in(zone).Windows
 				moved.must(moved.restart(false))
 			}
-			if round == 3 && moved.located[0].Takeover.Fate != checkpoint.OldStart {
+			if round == 3 && moved.located[0].Takeover.Outcome != checkpoint.OldStart {
 				t.Errorf("%s: the takeover is %+v", zone, moved.located[0].Takeover)
 			}
 		}

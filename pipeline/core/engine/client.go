@@ -61,9 +61,9 @@ type Request struct {
 	// Again lists partitions to read again from an offset on, even if they are paused. The client drops what it has
 	// already fetched of them.
 	Again []Offset
-	// Decided is the least committed-through time of the worker's shards, or None. The spans that end by then are no
+	// CommittedThrough is the least committed-through time of the worker's shards, or None. The spans that end by then are no
 	// longer needed.
-	Decided int64
+	CommittedThrough int64
 	// SmallFetches says that the open windows hold so many groups that the client should keep few records in memory.
 	SmallFetches bool
 	// ResultsWait says that windows have closed, and are about to be committed. The client should not hold back any

@@ -34,11 +34,11 @@ type Counts struct {
 	Early int64
 
 	// Extra says, for each outcome, how many more rows than records have it.
-	Extra Fates
+	Extra Outcomes
 }
 
-// Fates counts the outcomes of records or of rows. Each of them is in exactly one field, apart from LatePartial.
-type Fates struct {
+// Outcomes counts the outcomes of records or of rows. Each of them is in exactly one field, apart from LatePartial.
+type Outcomes struct {
 	Aggregated int64 // it is in at least one window
 	Filtered   int64 // where was false or missing
 	Deleted    int64 // it has null at the path that within names
@@ -65,7 +65,7 @@ func (c *Counts) Add(other Counts) {
 func (c Counts) Offsets() int64 { return c.outcomes().Sum() - c.Further }
 
 // Records says what happened to each offset. Its sum is Offsets.
-func (c Counts) Records() Fates {
+func (c Counts) Records() Outcomes {
 	records := c.outcomes()
 	records.add(c.Extra, -1)
 	return records
@@ -73,7 +73,7 @@ func (c Counts) Records() Fates {
 
 // Rows says what happened to each row. A record that has a value but no objects is one row. The sum is the number of
 // records that have a value, plus Further.
-func (c Counts) Rows() Fates {
+func (c Counts) Rows() Outcomes {
 	rows := c.outcomes()
 	rows.Tombstones = 0
 	rows.Other = 0
@@ -81,9 +81,9 @@ func (c Counts) Rows() Fates {
 }
 
 // outcomes returns the outcomes of the rows, together with the offsets that have no row. It takes the parts out of
-// Filtered and Other, because these do not include them in Fates.
-func (c Counts) outcomes() Fates {
-	return Fates{
+// Filtered and Other, because these do not include them in Outcomes.
+func (c Counts) outcomes() Outcomes {
+	return Outcomes{
 		Aggregated:  c.Aggregated,
 		Filtered:    c.Filtered - c.Deleted - c.Outside - c.Duplicate,
 		Deleted:     c.Deleted,
@@ -99,7 +99,7 @@ func (c Counts) outcomes() Fates {
 }
 
 // addOutcomes adds the outcomes of some rows, or of offsets without a row, to c. It is the inverse of outcomes.
-func (c *Counts) addOutcomes(f Fates) {
+func (c *Counts) addOutcomes(f Outcomes) {
 	c.Aggregated += f.Aggregated
 	c.Filtered += f.Filtered + f.Deleted + f.Outside + f.Duplicate
 	c.Duplicate += f.Duplicate
@@ -118,8 +118,8 @@ func (c *Counts) addOutcomes(f Fates) {
 //
 // A record with refused rows has their outcome. Any other record has the outcome of the row that got furthest on its
 // way into a window.
-func (c *Counts) countRecord(rows, refused Fates) {
-	var record Fates
+func (c *Counts) countRecord(rows, refused Outcomes) {
+	var record Outcomes
 	switch {
 	case refused.Bad > 0:
 		record.Bad = 1
@@ -150,13 +150,13 @@ func (c *Counts) countRecord(rows, refused Fates) {
 }
 
 // Sum returns the number of records or rows.
-func (f Fates) Sum() int64 {
+func (f Outcomes) Sum() int64 {
 	return f.Aggregated + f.Filtered + f.Deleted + f.Outside + f.Duplicate +
 		f.Late + f.Skipped + f.Bad + f.Tombstones + f.Other
 }
 
 // add adds other to f if sign is 1, and subtracts it if sign is -1.
-func (f *Fates) add(other Fates, sign int64) {
+func (f *Outcomes) add(other Outcomes, sign int64) {
 	f.Aggregated += sign * other.Aggregated
 	f.Filtered += sign * other.Filtered
 	f.Deleted += sign * other.Deleted

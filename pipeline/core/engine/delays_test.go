@@ -85,7 +85,7 @@ func (s *scene) restart(change func(*checkpoint.Position)) {
 	for i := range s.logs {
 		id := stream.Partition{Topic: "t", ID: int32(i)}
 		pos := checkpoint.Position{Partition: id, Stop: stream.None, End: s.end(id), Checkpoint: checkpoint.Checkpoint{
-			Fingerprint: s.plan.Fingerprint, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None,
+			Fingerprint: s.plan.Fingerprint, Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None,
 		}}
 		if commit, ok := s.offsets[id]; ok {
 			pos.Offset, pos.Committed, pos.Metadata, pos.Checkpoint = commit.At, true, commit.Metadata, s.decode(commit)

@@ -57,7 +57,7 @@ func dedupWorker(t *testing.T, bad []stream.BadRecord, listed ...checkpoint.Unkn
 	t.Helper()
 	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: mount-az, fields: x, unique: x}, operations: sum, window: 10s}}")
 	end := int64(len(bad))
-	stored := checkpoint.Checkpoint{Replay: end, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}
+	stored := checkpoint.Checkpoint{Replay: end, Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None}
 	stored.Unknown = listed
 	stored.Sections[checkpoint.SectionUnique] = checkpoint.DedupSection(plan.UniqueOf("mount-az"), 0)
 	position := checkpoint.Position{Partition: testkit.P0, Offset: end, Committed: true, Stop: stream.None, Checkpoint: stored}

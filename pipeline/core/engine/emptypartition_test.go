@@ -24,7 +24,7 @@ func TestEmptyPartitionIsWaitedForOnlyOnce(t *testing.T) {
 	} {
 		sh := watching(t, 2, time.Second, time.Hour)
 		for i, largest := range []int64{c.largest, none} {
-			stored := checkpoint.Checkpoint{Largest: largest, Closed: c.closed, Skipped: c.skipped, Forgotten: none}
+			stored := checkpoint.Checkpoint{Largest: largest, CommittedThrough: c.closed, Skipped: c.skipped, Forgotten: none}
 			sh.restore(checkpoint.Position{Partition: sh.partitions[i].ID, Stop: none, Checkpoint: stored}, today*1e9)
 		}
 		for now := today + 1; now <= today+10; now++ {

@@ -96,13 +96,13 @@ type hold struct {
 	paused bool
 }
 
-// restore creates the hold of a partition that has just been assigned, from its last commit. In the checkpoint, Closed
-// is committed-through.
+// restore creates the hold of a partition that has just been assigned, from its last commit. In the checkpoint,
+// CommittedThrough is committed-through.
 func (g *gate) restore(p *partition, pos checkpoint.Position) {
 	h := &hold{
 		state:             pos.Checkpoint.Spans(),
 		digestIsStored:    true,
-		digestThrough:     pos.Checkpoint.Closed,
+		digestThrough:     pos.Checkpoint.CommittedThrough,
 		runStartedAt:      math.MaxInt64,
 		nextOffset:        p.offsets.applied,
 		earliestWaiting:   math.MaxInt64,
@@ -134,7 +134,7 @@ func (g *gate) horizon(p *partition) int64 {
 func (g *gate) completeFrom() int64 {
 	from := int64(stream.None)
 	for _, h := range g.holds {
-		from = max(from, h.state.Whole) // Whole is that time for one partition.
+		from = max(from, h.state.CompleteFrom) // CompleteFrom is that time for one partition.
 	}
 	return from
 }

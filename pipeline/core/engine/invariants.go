@@ -46,8 +46,6 @@ type earlierPartition struct {
 //
 // The invariants are those of a worker that follows a broker, with a clock that does not go back. A backfill
 // (stream.Batch.Floor) and a client whose records end (Ended) override some values, as the comments on the fields say.
-//
-// It is a function because the methods of Worker are public API.
 func CheckInvariants(w *Worker, earlier *EarlierState) error {
 	if earlier.shards == nil {
 		earlier.shards = map[*shard]earlierShard{}

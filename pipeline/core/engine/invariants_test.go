@@ -34,7 +34,7 @@ func validWorker(t *testing.T) *Worker {
 			Stop:      stream.None,
 			End:       stream.End{Stable: 120, High: 120, Asked: validWorkerNow},
 			Checkpoint: checkpoint.Checkpoint{
-				Replay: 40, Largest: 70e9, Closed: 60e9, Skipped: stream.None, Forgotten: stream.None,
+				Replay: 40, Largest: 70e9, CommittedThrough: 60e9, Skipped: stream.None, Forgotten: stream.None,
 			},
 		})
 	}

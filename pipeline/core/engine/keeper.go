@@ -55,7 +55,7 @@ func (k *keeper) restore(pos checkpoint.Position) {
 	if stored == nil {
 		return
 	}
-	storedThrough := stored.Closed // Closed is its committed-through time.
+	storedThrough := stored.CommittedThrough
 	if k.restored && storedThrough <= k.tableThrough {
 		return
 	}

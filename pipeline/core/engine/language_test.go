@@ -52,7 +52,7 @@ func runAll(t *testing.T, plan *planner.Plan, parts map[stream.Partition][]*stre
 		if shards[name] == nil {
 			shards[name] = newShard(newCommon(plan, cs), name, plan.Sink(id.Topic))
 		}
-		shards[name].restore(checkpoint.Position{Partition: id, Stop: stream.None, Checkpoint: checkpoint.Checkpoint{Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}}, 0)
+		shards[name].restore(checkpoint.Position{Partition: id, Stop: stream.None, Checkpoint: checkpoint.Checkpoint{Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None}}, 0)
 	}
 	for _, id := range ids {
 		sh := shards[plan.Shard(id)]
@@ -190,7 +190,7 @@ func TestMaxGroups(t *testing.T) {
 		}
 		id := stream.Partition{Topic: "mount-az", ID: 0}
 		sh := newShard(newCommon(plan, windows.NewStore(plan)), "s", "s")
-		sh.restore(checkpoint.Position{Partition: id, Stop: stream.None, Checkpoint: checkpoint.Checkpoint{Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}}, 0)
+		sh.restore(checkpoint.Position{Partition: id, Stop: stream.None, Checkpoint: checkpoint.Checkpoint{Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None}}, 0)
 		for from := 0; from < len(events); {
 			to := min(len(events), from+1+r.IntN(9))
 			if err := sh.applyBatch(sh.partitions[0], testkit.BatchOf(plan, id, int64(from), events[from:to], "k", "v"), 1e18); err != nil {

@@ -19,7 +19,7 @@ func (s *shard) isLeadIn(pane int64) bool {
 
 // hasOnlyLeadInRows applies the rule for commits to the whole shard, since a run ends only if the two agree.
 func (s *shard) hasOnlyLeadInRows() bool {
-	whole := checkpoint.Checkpoint{Closed: s.committedThrough, Skipped: s.leadInThrough, Largest: s.largestTime()}
+	whole := checkpoint.Checkpoint{CommittedThrough: s.committedThrough, Skipped: s.leadInThrough, Largest: s.largestTime()}
 	return s.plan.FollowsAcross && checkpoint.HasOnlyLeadInRows(s.plan.Windows, &whole)
 }
 

@@ -12,7 +12,7 @@ import (
 func TestNoWindowOfALeadInIsDue(t *testing.T) {
 	plan := testkit.Parsed(t, "pipelines: {p: {source: mount-az, window: {size: 10s, grace: 30s}, aggregates: {n: increase(x)}}}")
 	begins := checkpoint.Position{Partition: testkit.P0, Stop: stream.None, Checkpoint: checkpoint.Checkpoint{
-		Fingerprint: plan.Fingerprint, Largest: stream.None, Closed: 30e9, Skipped: 50e9, Forgotten: stream.None,
+		Fingerprint: plan.Fingerprint, Largest: stream.None, CommittedThrough: 30e9, Skipped: 50e9, Forgotten: stream.None,
 	}, Carry: checkpoint.CarryAfter(30e9, stream.None)}
 	record := func(offset, eventTime int64) Fetch {
 		return Fetch{Now: 100e9, Batches: []stream.Batch{{

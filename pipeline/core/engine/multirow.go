@@ -43,7 +43,7 @@ type record struct {
 	reason string
 	// openRows counts the outcomes of the passing rows that are neither refused nor before finalEnd. It is used only in
 	// the first reading.
-	openRows Fates
+	openRows Outcomes
 	// lostFor is set for each Reason under which the record has already been counted for a late row.
 	lostFor [reasons]bool
 
@@ -279,7 +279,7 @@ func (s *shard) countRecord(p *partition, b *stream.Batch, r *record) error {
 	if r.isFullyRefused() {
 		// All objects of the record count as refused, even those that are filtered or deletions.
 		deadLetter.Record = originalRecord(b, r.from)
-		return s.reject(p, r.why, deadLetter, Fates{}, rowCount+r.Filtered+r.Deleted)
+		return s.reject(p, r.why, deadLetter, Outcomes{}, rowCount+r.Filtered+r.Deleted)
 	}
 
 	// outcomes counts all objects that are not refused. The rows that are not passing are duplicates or filtered.
@@ -297,7 +297,7 @@ func (s *shard) countRecord(p *partition, b *stream.Batch, r *record) error {
 
 	// Nothing is refused. Late rows get a dead letter only if the spec asks for that, and normally not if a revision
 	// (updates.revise) will count them.
-	p.uncommitted.counts.countRecord(outcomes, Fates{})
+	p.uncommitted.counts.countRecord(outcomes, Outcomes{})
 	lateRows := s.deadLetterRows(p, r.Offset, r.passing[:r.finalEnd])
 	// If no row is late, the rows without an open window are skipped, and need no dead letter.
 	if outcomes.Late > 0 && len(lateRows) > 0 {
@@ -333,7 +333,7 @@ func (s *shard) countOpenRows(p *partition, b *stream.Batch, r *record, rows []p
 
 // countFinalRow counts a row of a record whose pane has no open window, and adds it to outcomes. The row is skipped if
 // the last window of the pane got no result because it began before reading did. Otherwise the row is late.
-func (s *shard) countFinalRow(p *partition, b *stream.Batch, r *record, at paneRow, outcomes *Fates) {
+func (s *shard) countFinalRow(p *partition, b *stream.Batch, r *record, at paneRow, outcomes *Outcomes) {
 	pane := at.pane
 	s.warnOfLateRow(p, b, int(at.row))
 	if s.isSkipped(p, r.Offset, s.plan.LastEnd(pane)) {

@@ -112,21 +112,21 @@ func TestRecordWithSeveralRows(t *testing.T) {
 	long := strings.Repeat("d", 20_000)
 	for name, c := range map[string]struct {
 		record        []object
-		fate, rows    Fates
+		fate, rows    Outcomes
 		held, largest int64 // held: objects in the dead letter
 	}{
-		"all count":               {[]object{{open + 1, "a", 1}, {open + 2, "b", 1}, {open + 3, "c", -1}}, Fates{Aggregated: 1}, Fates{Aggregated: 2, Filtered: 1}, 0, open + 3},
-		"one is ahead":            {[]object{{next, "a", 1}, {farAhead, "a", 1}}, Fates{Bad: 1}, Fates{Bad: 2}, 2, open},
-		"a filtered one is ahead": {[]object{{next, "a", 1}, {farAhead, "a", -1}}, Fates{Aggregated: 1}, Fates{Aggregated: 1, Filtered: 1}, 0, next},
-		"alone, filtered, ahead":  {[]object{{farAhead, "a", -1}}, Fates{Filtered: 1}, Fates{Filtered: 1}, 0, open},
-		"a group too many":        {[]object{{open + 1, "b", 1}, {open + 2, "c", 1}, {next, "c", -1}}, Fates{Bad: 1}, Fates{Bad: 3}, 3, open},
-		"too many in a new pane":  {[]object{{open, "a", 1}, {next, "a", 1}, {next, "b", 1}, {next, "c", 1}}, Fates{Bad: 1}, Fates{Bad: 4}, 4, open},
-		"an earlier pane is full": {[]object{{next, "c", 1}, {open, "b", 1}, {open, "c", 1}}, Fates{Bad: 1}, Fates{Aggregated: 1, Bad: 2}, 2, next},
-		"a group is too long":     {[]object{{next, "a", 1}, {open, long, 1}}, Fates{Bad: 1}, Fates{Bad: 2}, 2, open},
-		"alone, too long":         {[]object{{next, long, 1}}, Fates{Bad: 1}, Fates{Bad: 1}, 1, open},
-		"one is late":             {[]object{{before, "a", 1}, {next, "a", 1}}, Fates{Aggregated: 1, LatePartial: 1}, Fates{Aggregated: 1, Late: 1}, 1, next},
-		"all are late":            {[]object{{before, "a", 1}, {before, "b", 1}}, Fates{Late: 1}, Fates{Late: 2}, 2, open},
-		"tombstone":               {nil, Fates{Tombstones: 1}, Fates{}, 0, open},
+		"all count":               {[]object{{open + 1, "a", 1}, {open + 2, "b", 1}, {open + 3, "c", -1}}, Outcomes{Aggregated: 1}, Outcomes{Aggregated: 2, Filtered: 1}, 0, open + 3},
+		"one is ahead":            {[]object{{next, "a", 1}, {farAhead, "a", 1}}, Outcomes{Bad: 1}, Outcomes{Bad: 2}, 2, open},
+		"a filtered one is ahead": {[]object{{next, "a", 1}, {farAhead, "a", -1}}, Outcomes{Aggregated: 1}, Outcomes{Aggregated: 1, Filtered: 1}, 0, next},
+		"alone, filtered, ahead":  {[]object{{farAhead, "a", -1}}, Outcomes{Filtered: 1}, Outcomes{Filtered: 1}, 0, open},
+		"a group too many":        {[]object{{open + 1, "b", 1}, {open + 2, "c", 1}, {next, "c", -1}}, Outcomes{Bad: 1}, Outcomes{Bad: 3}, 3, open},
+		"too many in a new pane":  {[]object{{open, "a", 1}, {next, "a", 1}, {next, "b", 1}, {next, "c", 1}}, Outcomes{Bad: 1}, Outcomes{Bad: 4}, 4, open},
+		"an earlier pane is full": {[]object{{next, "c", 1}, {open, "b", 1}, {open, "c", 1}}, Outcomes{Bad: 1}, Outcomes{Aggregated: 1, Bad: 2}, 2, next},
+		"a group is too long":     {[]object{{next, "a", 1}, {open, long, 1}}, Outcomes{Bad: 1}, Outcomes{Bad: 2}, 2, open},
+		"alone, too long":         {[]object{{next, long, 1}}, Outcomes{Bad: 1}, Outcomes{Bad: 1}, 1, open},
+		"one is late":             {[]object{{before, "a", 1}, {next, "a", 1}}, Outcomes{Aggregated: 1, LatePartial: 1}, Outcomes{Aggregated: 1, Late: 1}, 1, next},
+		"all are late":            {[]object{{before, "a", 1}, {before, "b", 1}}, Outcomes{Late: 1}, Outcomes{Late: 2}, 2, open},
+		"tombstone":               {nil, Outcomes{Tombstones: 1}, Outcomes{}, 0, open},
 	} {
 		l := newLedger(t, "window: 10s, max_groups: 2")
 		l.add([]object{{open, "a", 1}})

@@ -189,17 +189,17 @@ func (p *partition) replaying() bool { return p.offsets.applied < p.offsets.comm
 func (p *partition) checkpoint(s *shard, committingThrough int64) checkpoint.Checkpoint {
 	plan := s.plan
 	c := checkpoint.Checkpoint{
-		Fingerprint: plan.Fingerprint,
-		Replay:      s.kind.replayFrom(p, committingThrough),
-		Largest:     p.progress.largestTime,
-		Delay:       p.progress.usualDelay,
-		Topic:       p.offsets.topic,
-		Closed:      committingThrough,
-		Skipped:     p.skipped.through,
-		HistoryAge:  p.progress.historyAge,
-		Leads:       p.replay.leads,
-		Settings:    plan.Settings,
-		Start:       plan.Start,
+		Fingerprint:      plan.Fingerprint,
+		Replay:           s.kind.replayFrom(p, committingThrough),
+		Largest:          p.progress.largestTime,
+		Delay:            p.progress.usualDelay,
+		Topic:            p.offsets.topic,
+		CommittedThrough: committingThrough,
+		Skipped:          p.skipped.through,
+		HistoryAge:       p.progress.historyAge,
+		Leads:            p.replay.leads,
+		Settings:         plan.Settings,
+		Start:            plan.Start,
 	}
 	// Sections are encoded parts that only some pipelines need. One that is "" is not stored.
 	c.Sections[checkpoint.SectionCalendar] = checkpoint.CalendarMark(plan.Windows, committingThrough)
@@ -210,7 +210,7 @@ func (p *partition) checkpoint(s *shard, committingThrough int64) checkpoint.Che
 	c.Sections[checkpoint.SectionRevise] = checkpoint.ReviseSection(p.unrevised.all.From, p.unrevised.all.To)
 	c.Sections[checkpoint.SectionBasis] = s.basisSection(p)
 	c.Sections[checkpoint.SectionEdited] = checkpoint.EditedSection(s.basis.editedThrough)
-	checkpoint.SetSection(&c, checkpoint.SectionUnchanged, s.unchanged.section)
+	c.Sections[checkpoint.SectionUnchanged] = s.unchanged.section
 	c.Sections[checkpoint.SectionWritten] = s.writtenWindows(p).Section()
 	c.Sections[checkpoint.SectionSink] = s.history.section
 	c.Sections[checkpoint.SectionInput] = s.inputSection(p, committingThrough)

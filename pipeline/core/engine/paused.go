@@ -22,7 +22,7 @@ import (
 // pausedShard is the state of a paused shard. The copies of the shard in all window sizes share one.
 type pausedShard struct {
 	cause   error
-	stopped Stopped
+	stopped Hold
 	bounded bool        // the run has an end, as under --until-end
 	status  ShardStatus // is set when the shard is released
 }
@@ -43,7 +43,7 @@ func (s *shard) pause(cause error, now int64) error {
 	for _, p := range s.partitions {
 		topics = append(topics, p.ID.Topic)
 	}
-	stopped := Stopped{Shard: s.name, Sink: s.sink, Reason: cause.Error(), Since: now, Topics: words.List(slices.Compact(topics), 3)}
+	stopped := Hold{Shard: s.name, Sink: s.sink, Reason: cause.Error(), Since: now, Topics: words.List(slices.Compact(topics), 3)}
 	s.paused = &pausedShard{cause: cause, stopped: stopped, bounded: s.bounded()}
 	for _, other := range s.otherSizes {
 		other.paused = s.paused
@@ -118,7 +118,7 @@ func (w *Worker) releasePaused() {
 			continue
 		}
 		status := s.statusOfSizes(w.now)
-		status.Torn = stream.None
+		status.SplitSince = stream.None
 		status.Replaying = false
 		status.Panes = 0
 		status.Cells = 0

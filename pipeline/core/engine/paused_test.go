@@ -46,8 +46,8 @@ func TestPausedShardThroughRebalances(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if len(w.Stopped()) != wantPaused || !w.Status().Joined {
-			t.Fatalf("the stopped shards are %+v, and the worker has joined: %t", w.Stopped(), w.Status().Joined)
+		if len(w.Holds()) != wantPaused || !w.Status().Joined {
+			t.Fatalf("the stopped shards are %+v, and the worker has joined: %t", w.Holds(), w.Status().Joined)
 		}
 	}
 	run(0)
@@ -55,7 +55,7 @@ func TestPausedShardThroughRebalances(t *testing.T) {
 	at := c.next[azimuth]
 	c.batches = []stream.Batch{{Partition: azimuth, Next: at + 1, Bad: []stream.BadRecord{{Offset: at, Kind: stream.BadBatch, Reason: "damaged"}}}}
 	c.steps(t, w, 100*time.Millisecond)
-	if stopped := w.Stopped(); len(stopped) != 1 || !stopped[0].IsPaused() {
+	if stopped := w.Holds(); len(stopped) != 1 || !stopped[0].IsPaused() {
 		t.Errorf("right after the pause, the stopped shards are %+v", stopped)
 	}
 	run(1)

@@ -25,7 +25,7 @@ import (
 // handles the records with several. After a restart, the records of open windows are read again although they are below
 // the committed offset. In this replay firstReading is false, and nothing is counted or becomes a dead letter again.
 //
-// A pane is a stretch of event time that no window boundary divides. Fates counts rows by their outcome, and
+// A pane is a stretch of event time that no window boundary divides. Outcomes counts rows by their outcome, and
 // Counts.countRecord takes two of them for one record: first the rows that are not refused, and then those that are.
 
 // applyBad handles the records of a batch that have no rows, which are in b.Bad. They can have several objects.
@@ -47,8 +47,8 @@ func (s *shard) applyBad(p *partition, b *stream.Batch) error {
 		case bad.LeftOut:
 			// The decoder has made no row of it, because each of its objects is a deletion or is left out by where. An
 			// object that where leaves out does not count as bad, even if the rest of it cannot be decoded.
-			outcomes := Fates{Filtered: int64(bad.Rows() - bad.Deleted), Deleted: int64(bad.Deleted)}
-			p.uncommitted.counts.countRecord(outcomes, Fates{})
+			outcomes := Outcomes{Filtered: int64(bad.Rows() - bad.Deleted), Deleted: int64(bad.Deleted)}
+			p.uncommitted.counts.countRecord(outcomes, Outcomes{})
 		default:
 			// If the registry did not know the schema id, the commit stores that. A replay then refuses the record too,
 			// even if the registry knows the id by then.
@@ -67,12 +67,12 @@ func (s *shard) applyBad(p *partition, b *stream.Batch) error {
 // rejectBad handles a bad record in its first reading.
 func (s *shard) rejectBad(p *partition, bad *stream.BadRecord) error {
 	if s.plan.Dismisses(p.ID, bad.FirstOffset()) {
-		p.uncommitted.counts.countRecord(Fates{}, Fates{Skipped: int64(bad.Rows())})
+		p.uncommitted.counts.countRecord(Outcomes{}, Outcomes{Skipped: int64(bad.Rows())})
 		return nil
 	}
 	s.reviseForBad(p, bad)
 	deadLetter := stream.DeadLetter{Partition: p.ID, Offset: bad.Offset, Reason: bad.Reason, Record: bad.Record}
-	return s.reject(p, Unusable, deadLetter, Fates{}, bad.Rows())
+	return s.reject(p, Unusable, deadLetter, Outcomes{}, bad.Rows())
 }
 
 // replayBad handles a bad record in a replay. If the registry does not know its schema id, the first reading must have
@@ -92,7 +92,7 @@ func (p *partition) replayBad(bad *stream.BadRecord) error {
 
 // reject does what on_error says with one record, of which refusedRows rows are bad or refused: it stops the pipeline,
 // skips them, or keeps the dead letter d for the next commit. otherRows has the outcomes of the record's other rows.
-func (s *shard) reject(p *partition, why Reason, d stream.DeadLetter, otherRows Fates, refusedRows int) error {
+func (s *shard) reject(p *partition, why Reason, d stream.DeadLetter, otherRows Outcomes, refusedRows int) error {
 	p.recordLoss(why, 1, int64(refusedRows), d) // The user is warned of losses, whatever on_error says.
 	switch s.plan.Spec.OnError {
 	case spec.OnErrorFail:
@@ -103,9 +103,9 @@ func (s *shard) reject(p *partition, why Reason, d stream.DeadLetter, otherRows 
 		return stream.Stopf("topic %s, partition %d, offset %d: %s (on_error: fail)%s",
 			d.Partition.Topic, d.Partition.ID, d.Offset, d.Reason, remedy)
 	case spec.OnErrorSkip:
-		p.uncommitted.counts.countRecord(otherRows, Fates{Skipped: int64(refusedRows)})
+		p.uncommitted.counts.countRecord(otherRows, Outcomes{Skipped: int64(refusedRows)})
 	default:
-		p.uncommitted.counts.countRecord(otherRows, Fates{Bad: int64(refusedRows)})
+		p.uncommitted.counts.countRecord(otherRows, Outcomes{Bad: int64(refusedRows)})
 		s.addDeadLetter(p, d)
 	}
 	return nil
@@ -127,7 +127,7 @@ func (s *shard) rejectRow(p *partition, b *stream.Batch, row int, why Reason, re
 		Reason:    reason,
 		Record:    originalRecord(b, row),
 	}
-	return s.reject(p, why, deadLetter, Fates{}, 1)
+	return s.reject(p, why, deadLetter, Outcomes{}, 1)
 }
 
 // passingRows returns the rows in [from, to) that pass the filter and are no duplicates, and counts the others.

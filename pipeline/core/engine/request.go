@@ -44,8 +44,8 @@ const manyStates = 1 << 19
 // request returns what one size asks of the next poll. endsAskedAt is the clock time at which the worker last asked for
 // end offsets, or None.
 func (size *Size) request(endsAskedAt int64) Request {
-	// Decided lets the client forget the spans (windows that another topic declares) which are final in all shards.
-	r := Request{Decided: size.declared.committedThrough, SmallFetches: size.store.Held >= manyStates}
+	// CommittedThrough lets the client forget the spans (windows that another topic declares) which are final in all shards.
+	r := Request{CommittedThrough: size.declared.committedThrough, SmallFetches: size.store.Held >= manyStates}
 	r.ResultsWait = size.pending.results > 0
 	hasPolled := size.now != stream.None
 	// AskEvery is the time between two questions for end offsets, which is a second at most.

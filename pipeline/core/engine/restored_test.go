@@ -132,7 +132,7 @@ func TestFastClockDoesNotLeadTheWatermarkOfAReplay(t *testing.T) {
 		pos := checkpoint.Position{
 			Partition: testkit.P0, Committed: true, Offset: records, End: end, Stop: stream.None,
 			Checkpoint: checkpoint.Checkpoint{
-				Largest: 2 * closed, Closed: closed, Skipped: stream.None, Forgotten: stream.None,
+				Largest: 2 * closed, CommittedThrough: closed, Skipped: stream.None, Forgotten: stream.None,
 				Ticks: []checkpoint.Tick{{Minute: clockNow / checkpoint.Minute}},
 			},
 		}

@@ -40,7 +40,7 @@ func withRollup(id int32, offset, replay, end int64) checkpoint.Position {
 	pos := checkpoint.Position{
 		Partition: stream.Partition{Topic: "mount-az", ID: id}, Offset: offset, Committed: offset > 0, Stop: stream.None,
 		End:        stream.End{Stable: end, High: end, Asked: startOfReplay},
-		Checkpoint: checkpoint.Checkpoint{Replay: offset, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None},
+		Checkpoint: checkpoint.Checkpoint{Replay: offset, Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None},
 	}
 	if pos.Committed {
 		pos.Checkpoint.Largest = 50e9

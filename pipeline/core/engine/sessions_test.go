@@ -97,7 +97,7 @@ func TestLateRecordWhileSessionsCatchUp(t *testing.T) {
 		{{90 * second, "b", 1}, {91 * second, "b", 1}},
 	} {
 		l := newLedger(t, "window: {session: 5s, max: 20s, grace: 30s}")
-		stored := checkpoint.Checkpoint{Largest: stream.None, Closed: written, Skipped: written, Forgotten: stream.None}
+		stored := checkpoint.Checkpoint{Largest: stream.None, CommittedThrough: written, Skipped: written, Forgotten: stream.None}
 		stored.Sections[checkpoint.SectionSessions] = checkpoint.CatchingUp(l.shard.plan.Windows, written).Encode()
 		stored.Sections[checkpoint.SectionWritten] = checkpoint.Written{Through: written, From: 1}.Section()
 		l.shard = emptyShard(l.plan, 0)
@@ -107,7 +107,7 @@ func TestLateRecordWhileSessionsCatchUp(t *testing.T) {
 		l.commit(written)
 		l.restart()
 		l.commit(farAhead)
-		if got := l.counts.Records(); got != (Fates{Aggregated: 2, Late: 1}) || l.written != 2 || len(l.letters) != 1 {
+		if got := l.counts.Records(); got != (Outcomes{Aggregated: 2, Late: 1}) || l.written != 2 || len(l.letters) != 1 {
 			t.Errorf("%+v, with %d rows in results and %d dead letters", got, l.written, len(l.letters))
 		}
 	}

@@ -156,13 +156,12 @@ func (s *shard) restore(pos checkpoint.Position, now int64) {
 	p := s.newPartition(&pos, now)
 
 	// Each checkpoint has a copy of the shard's state. The copies can differ, because the offsets of a large shard are
-	// split over several commits, and a new partition has no commit at all. The latest copy counts. A checkpoint's name
-	// for committed-through is Closed.
+	// split over several commits, and a new partition has no commit at all. The latest copy counts.
 	s.writtenThrough = max(s.writtenThrough, pos.Checkpoint.Written().Through)
 	s.basis.restore(&pos.Checkpoint)
 	s.unchanged.restore(&pos.Checkpoint)
 	s.history.restore(&pos.Checkpoint)
-	s.committedThrough = max(s.committedThrough, pos.Checkpoint.Closed)
+	s.committedThrough = max(s.committedThrough, pos.Checkpoint.CommittedThrough)
 	if checkpoint.IsInLeadIn(&pos.Checkpoint) {
 		s.leadInThrough = max(s.leadInThrough, pos.Checkpoint.Skipped)
 	}
@@ -239,7 +238,7 @@ func (s *shard) newPartition(pos *checkpoint.Position, now int64) *partition {
 		idle: idleness{
 			activeSince:  now,
 			awaitedSince: now,
-			silence:      silence{from: max(s.committedThrough, stored.Closed)},
+			silence:      silence{from: max(s.committedThrough, stored.CommittedThrough)},
 		},
 		skipped: skippedWindows{
 			through:        stored.Skipped,

@@ -108,7 +108,7 @@ func emptyShard(plan *planner.Plan, parts int) *shard {
 	t := newShard(newCommon(plan, windows.NewStore(plan)), "mount-az-aggregated", "mount-az-aggregated")
 	for p := range parts {
 		t.restore(checkpoint.Position{Partition: stream.Partition{Topic: "mount-az", ID: int32(p)}, Stop: stream.None,
-			Checkpoint: checkpoint.Checkpoint{Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}}, 0)
+			Checkpoint: checkpoint.Checkpoint{Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None}}, 0)
 	}
 	return t
 }
@@ -217,7 +217,7 @@ func TestShardsOfUnlikeWidth(t *testing.T) {
 	for _, sh := range []*shard{wide, narrow} {
 		for id := range int32(2) {
 			sh.restore(checkpoint.Position{Partition: stream.Partition{Topic: sh.sink[:len(sh.sink)-11], ID: id}, Stop: stream.None,
-				Checkpoint: checkpoint.Checkpoint{Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}}, 0)
+				Checkpoint: checkpoint.Checkpoint{Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None}}, 0)
 		}
 	}
 	for round := range int64(3) {

@@ -18,15 +18,15 @@ import (
 // closed-through. A membership is one stay of the worker in the group. An error ends it, and the next one starts again
 // from the committed offsets.
 
-// ErrTorn ends a membership in which a shard has been split between workers for so long that no rebalance seems to
+// ErrSplitShard ends a membership in which a shard has been split between workers for so long that no rebalance seems to
 // correct it.
-var ErrTorn = errors.New("partitions that have to be aggregated together were split between workers for too long")
+var ErrSplitShard = errors.New("partitions that have to be aggregated together were split between workers for too long")
 
 // ErrEarly ends a membership in which records came before their partition was resumed, which means that the client has
 // mixed up two assignments.
 var ErrEarly = errors.New("a partition was reassigned while it was being read")
 
-// splitLimit is how long a shard may be split before ErrTorn, in ns.
+// splitLimit is how long a shard may be split before ErrSplitShard, in ns.
 const splitLimit = int64(10e9)
 
 // Size has a worker's shards for one window size, and all state that they do not share with other sizes.
@@ -186,7 +186,7 @@ func (size *Size) applyBatches(batches []stream.Batch) error {
 }
 
 // closeWindows advances closed-through in the shards that have all their partitions, and counts what now waits for a
-// commit. It returns ErrTorn if a shard has been split for too long.
+// commit. It returns ErrSplitShard if a shard has been split for too long.
 func (size *Size) closeWindows() error {
 	for _, s := range size.shards {
 		// If nothing has come for a shard, its closed-through stays. The passing of time alone can only make an
@@ -200,7 +200,7 @@ func (size *Size) closeWindows() error {
 			if s.splitSince == stream.None {
 				s.splitSince = size.now
 			} else if size.now-s.splitSince > splitLimit {
-				return ErrTorn
+				return ErrSplitShard
 			}
 			continue
 		}

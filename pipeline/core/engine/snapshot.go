@@ -147,11 +147,11 @@ func (s *shard) encodeSnapshot(p *partition) (*Upload, checkpoint.SnapshotRef) {
 	}
 	// Label is a hash of all in the spec on which the panes depend.
 	ref := checkpoint.SnapshotRef{
-		Label:     s.plan.SnapshotLabel(p.ID.Topic),
-		Offset:    p.offsets.applied,
-		Size:      int64(len(w.Bytes)),
-		Described: true,
-		Filter:    dedupLabel,
+		Label:       s.plan.SnapshotLabel(p.ID.Topic),
+		Offset:      p.offsets.applied,
+		Size:        int64(len(w.Bytes)),
+		Described:   true,
+		UniqueLabel: dedupLabel,
 	}
 	// The description lists the panes that an earlier version of the spec began, and that lack something of this one.
 	// A release that reads no descriptions would take them for complete ones, so it must not recognize the label.
@@ -231,11 +231,11 @@ func (s *shard) restoreSnapshot(p *partition, pos checkpoint.Position) error {
 	if err == nil {
 		s.store.Decode(r, &p.Panes, translation)
 	}
-	hasDedupState := stored.Filter != 0 // Filter is the label of the settings of source.unique.
+	hasDedupState := stored.UniqueLabel != 0
 	if hasDedupState {
 		// It follows the panes. It is consumed in any case, but kept only if it has the label that the position needs.
 		dedupState := r.Bytes(r.Left())
-		if pos.HasFilter() {
+		if pos.HasUniqueState() {
 			p.dedup.saved = dedupState
 		}
 	}

@@ -84,7 +84,7 @@ func (at *stretch) isLate() bool {
 }
 
 // count adds n rows of the stretch to outcomes. The rows are neither late nor refused.
-func (at *stretch) count(outcomes *Fates, n int) {
+func (at *stretch) count(outcomes *Outcomes, n int) {
 	switch {
 	case len(at.open) > 0:
 		outcomes.Aggregated += int64(n)
@@ -98,7 +98,7 @@ func (at *stretch) count(outcomes *Fates, n int) {
 // count is stretch.count, but also counts the rows as partly late if they are in an open span and may have missed
 // another one that is written. No span has been written if committed-through is only the time up to which spans are
 // skipped.
-func (k *spanKind) count(at *stretch, outcomes *Fates, n int) {
+func (k *spanKind) count(at *stretch, outcomes *Outcomes, n int) {
 	at.count(outcomes, n)
 	if at.beforeCommittedThrough && len(at.open) > 0 && k.shard.committedThrough > k.shard.skippedThrough() {
 		outcomes.LatePartial += int64(n)
@@ -220,7 +220,7 @@ func (k *spanKind) applyPart(
 	}
 	refused := k.addToSpans(p, b, at, rows, firstReading)
 	if firstReading {
-		var outcomes Fates
+		var outcomes Outcomes
 		k.count(at, &outcomes, rows.Length()-len(refused))
 		p.uncommitted.counts.addOutcomes(outcomes)
 	}

@@ -27,7 +27,7 @@ func TestRefusedRowsOfSpansDoNotMoveTime(t *testing.T) {
 		b.Offsets, b.Next, b.Several = offsets, offsets[3]+1, offsets[3] < 3
 		pos := checkpoint.Position{
 			Partition: testkit.P0, Committed: true, Stop: stream.None,
-			Checkpoint: checkpoint.Checkpoint{Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None},
+			Checkpoint: checkpoint.Checkpoint{Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None},
 		}
 		w := NewWorker(plan, &told{fetches: []Fetch{
 			{
@@ -68,7 +68,7 @@ func TestDeadLetterOfSpansHasRefusedAndLateRows(t *testing.T) {
 
 		pos := checkpoint.Position{
 			Partition: testkit.P0, Committed: true, Stop: stream.None,
-			Checkpoint: checkpoint.Checkpoint{Largest: stream.None, Closed: 10 * second, Skipped: stream.None, Forgotten: stream.None},
+			Checkpoint: checkpoint.Checkpoint{Largest: stream.None, CommittedThrough: 10 * second, Skipped: stream.None, Forgotten: stream.None},
 		}
 		first := Fetch{
 			Now:    clockNow,

@@ -15,7 +15,7 @@ import (
 // A shard is the set of partitions whose records are aggregated together. A worker has one copy of it for each window
 // size: first that of window, and then those of the rollups. A pane is a stretch of event time that no window boundary
 // divides. A replay reads committed records again to rebuild the open windows, and a snapshot is a saved copy of these
-// windows that shortens it. The names of some exported fields differ from the words that the rest of the package uses.
+// windows that shortens it.
 
 // Status is the state of a worker. In it and its parts, times and durations are in ns. An event time comes from a
 // record, and a clock time from the client. Unless a field says otherwise, a time that is not known is stream.None.
@@ -42,13 +42,13 @@ type ShardStatus struct {
 	Shard, Sink string
 	// Need is how many partitions the shard has, and Owned is how many of them the leader has assigned to this worker.
 	Need, Owned int
-	// Torn is the clock time at which Need and Owned began to differ, or None if they are equal.
-	Torn int64
+	// SplitSince is the clock time at which Need and Owned began to differ, or None if they are equal.
+	SplitSince int64
 
-	// Closed is closed-through, the watermark minus grace: the windows that end by this event time are closed.
-	Closed int64
-	// Decided is committed-through: the windows that end by this event time are final.
-	Decided int64
+	// ClosedThrough is the watermark minus grace: the windows that end by this event time are closed.
+	ClosedThrough int64
+	// CommittedThrough says that the windows that end by this event time are final.
+	CommittedThrough int64
 	// Watermark is the lowest watermark of the partitions that are not idle. If all are idle, it is the highest of all.
 	Watermark int64
 	// Due is the end of the oldest window that has records and is not written, plus grace. That window may be closed
@@ -73,8 +73,8 @@ type ShardStatus struct {
 	Results int
 	// Letters counts the dead letters that wait for a commit.
 	Letters int
-	// Stopped is set while the shard is paused, or blocked because a sink refuses its results. Otherwise its Reason is empty.
-	Stopped Stopped
+	// Hold is set while the shard is paused, or blocked because a sink refuses its results. Otherwise its Reason is empty.
+	Hold Hold
 	// Partitions has the partitions that the worker has taken up, sorted by topic and number.
 	Partitions []PartitionStatus
 	// HistoryDue is the clock time at which the last open window closes, if all partitions are idle and its records are
@@ -191,30 +191,30 @@ func (p *PartitionStatus) addRollup(rollup *PartitionStatus) {
 // status returns the status of a shard in its own size alone, at the clock time now.
 func (s *shard) status(now int64) ShardStatus {
 	status := ShardStatus{
-		Shard:       s.name,
-		Sink:        s.sink,
-		Need:        s.partitionCount,
-		Owned:       s.assignedCount,
-		Torn:        s.splitSince,
-		Closed:      max(s.closedThrough, s.leadInThrough),
-		Decided:     s.committedThrough,
-		Watermark:   s.watermark(now),
-		Due:         s.nextDueTime(),
-		ByClock:     s.watermarkByClock(),
-		Grace:       s.wait.grace,
-		Idle:        s.wait.idle,
-		BehindClock: s.wait.behindClock,
-		HistoryDue:  s.historyDue(),
-		Unrevised:   s.unrevised().since,
-		Warned:      s.warnedWindows(now),
-		Partitions:  make([]PartitionStatus, 0, len(s.partitions)),
+		Shard:            s.name,
+		Sink:             s.sink,
+		Need:             s.partitionCount,
+		Owned:            s.assignedCount,
+		SplitSince:       s.splitSince,
+		ClosedThrough:    max(s.closedThrough, s.leadInThrough),
+		CommittedThrough: s.committedThrough,
+		Watermark:        s.watermark(now),
+		Due:              s.nextDueTime(),
+		ByClock:          s.watermarkByClock(),
+		Grace:            s.wait.grace,
+		Idle:             s.wait.idle,
+		BehindClock:      s.wait.behindClock,
+		HistoryDue:       s.historyDue(),
+		Unrevised:        s.unrevised().since,
+		Warned:           s.warnedWindows(now),
+		Partitions:       make([]PartitionStatus, 0, len(s.partitions)),
 	}
 	status.Results, _ = s.kind.waiting()
 	if s.blocked != nil {
-		status.Stopped = s.blocked.stopped()
+		status.Hold = s.blocked.stopped()
 	}
 	if s.paused != nil {
-		status.Stopped = s.paused.stopped
+		status.Hold = s.paused.stopped
 	}
 	for _, p := range s.partitions {
 		status.Replaying = status.Replaying || p.replaying()

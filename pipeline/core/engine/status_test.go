@@ -18,7 +18,7 @@ func TestStatus(t *testing.T) {
 	begins := func(id stream.Partition, replay int64) checkpoint.Position {
 		end := stream.End{Stable: 5, High: 5, Asked: 101e9}
 		return checkpoint.Position{Partition: id, Offset: 5, Committed: true, Stop: stream.None, End: end, Checkpoint: checkpoint.Checkpoint{
-			Fingerprint: plan.Fingerprint, Replay: replay, Largest: 40e9, Closed: 30e9, Skipped: stream.None, Forgotten: stream.None,
+			Fingerprint: plan.Fingerprint, Replay: replay, Largest: 40e9, CommittedThrough: 30e9, Skipped: stream.None, Forgotten: stream.None,
 		}}
 	}
 	counts := map[string]int32{"mount-az": 2}
@@ -44,7 +44,7 @@ func TestStatus(t *testing.T) {
 		return PartitionStatus{Partition: id, Committed: committed, Applied: applied, Replay: replay, Largest: largest, Watermark: watermark, Active: active, Stop: stream.None}
 	}
 	is := func(closed int64, s ShardStatus, partitions ...PartitionStatus) Status {
-		s.Shard, s.Sink, s.Need, s.Closed, s.Decided = "mount-az-aggregated", "mount-az-aggregated", 2, closed, closed
+		s.Shard, s.Sink, s.Need, s.ClosedThrough, s.CommittedThrough = "mount-az-aggregated", "mount-az-aggregated", 2, closed, closed
 		s.Partitions = partitions
 		s.ByClock = stream.None
 		s.Idle = 10e9
@@ -52,13 +52,13 @@ func TestStatus(t *testing.T) {
 		return Status{Joined: true, Cells: s.Cells, Shards: []ShardStatus{s}}
 	}
 	for i, want := range []Status{
-		is(30e9, ShardStatus{Owned: 2, Torn: stream.None, Watermark: stream.None, Due: stream.None, Replaying: true},
+		is(30e9, ShardStatus{Owned: 2, SplitSince: stream.None, Watermark: stream.None, Due: stream.None, Replaying: true},
 			partition(testkit.P0, 5, 3, 3, 40e9, stream.None, 101e9), partition(testkit.P1, 5, 5, 5, 40e9, 40e9, 101e9)),
-		is(30e9, ShardStatus{Owned: 2, Torn: stream.None, Watermark: stream.None, Due: 40e9, Replaying: true, Panes: 1, Cells: 1},
+		is(30e9, ShardStatus{Owned: 2, SplitSince: stream.None, Watermark: stream.None, Due: 40e9, Replaying: true, Panes: 1, Cells: 1},
 			partition(testkit.P0, 5, 4, 3, 40e9, stream.None, 101e9), partition(testkit.P1, 5, 5, 5, 40e9, 40e9, 101e9)),
-		is(40e9, ShardStatus{Owned: 2, Torn: stream.None, Watermark: 40e9, Due: 50e9, Panes: 2, Cells: 2},
+		is(40e9, ShardStatus{Owned: 2, SplitSince: stream.None, Watermark: 40e9, Due: 50e9, Panes: 2, Cells: 2},
 			partition(testkit.P0, 7, 7, 4, 52e9, 52e9, 103e9), partition(testkit.P1, 5, 5, 5, 40e9, 40e9, 101e9)),
-		is(40e9, ShardStatus{Owned: 1, Torn: 104e9, Watermark: 52e9, Due: 50e9, Panes: 2, Cells: 2},
+		is(40e9, ShardStatus{Owned: 1, SplitSince: 104e9, Watermark: 52e9, Due: 50e9, Panes: 2, Cells: 2},
 			partition(testkit.P0, 7, 7, 4, 52e9, 52e9, 103e9)),
 	} {
 		want.Now = int64(101+i) * 1e9
@@ -80,7 +80,7 @@ func TestDue(t *testing.T) {
 	plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.Window.Size, p.Window.Grace = 10*time.Second, 3*time.Second })
 	counts := map[string]int32{"mount-az": 1}
 	begin := checkpoint.Position{Partition: testkit.P0, Stop: stream.None, Checkpoint: checkpoint.Checkpoint{
-		Fingerprint: plan.Fingerprint, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None,
+		Fingerprint: plan.Fingerprint, Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None,
 	}}
 	w := NewWorker(plan, &told{fetches: []Fetch{
 		{Now: 100e9, Events: []Event{Synced{Owned: []stream.Partition{testkit.P0}, Counts: counts}, Assigned{Positions: []checkpoint.Position{begin}, Counts: counts}}},

@@ -62,7 +62,7 @@ func (s *flow) assignment() []Event {
 			id := stream.Partition{Topic: s.topic(i), ID: p}
 			owned = append(owned, id)
 			all.Positions = append(all.Positions, checkpoint.Position{Partition: id, Stop: stream.None, End: stream.End{Asked: stream.None}, Checkpoint: checkpoint.Checkpoint{
-				Fingerprint: s.plan.Fingerprint, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None,
+				Fingerprint: s.plan.Fingerprint, Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None,
 			}})
 		}
 	}

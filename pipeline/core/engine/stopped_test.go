@@ -64,7 +64,7 @@ func (c *refusing) assigned() []Event {
 	for _, id := range c.ids {
 		counts[id.Topic] = max(counts[id.Topic], id.ID+1)
 		positions = append(positions, checkpoint.Position{Partition: id, Stop: c.stop, End: end,
-			Checkpoint: checkpoint.Checkpoint{Fingerprint: c.plan.Fingerprint, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}})
+			Checkpoint: checkpoint.Checkpoint{Fingerprint: c.plan.Fingerprint, Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None}})
 	}
 	return []Event{Synced{Owned: c.ids, Counts: counts}, Assigned{Positions: positions}}
 }
@@ -130,8 +130,8 @@ func TestStopped(t *testing.T) {
 			t.Errorf("try %d after %v, want %v", i+1, time.Duration(got), time.Duration(gap))
 		}
 	}
-	all := w.Stopped()
-	if want := (Stopped{"mount-az-aggregated", "mount-az-aggregated", "mount-az-aggregated refuses", c.tries[0], c.tries[len(c.tries)-1] + 60e9, ""}); len(all) != 1 ||
+	all := w.Holds()
+	if want := (Hold{"mount-az-aggregated", "mount-az-aggregated", "mount-az-aggregated refuses", c.tries[0], c.tries[len(c.tries)-1] + 60e9, ""}); len(all) != 1 ||
 		all[0].Since/1e9 != want.Since/1e9 || all[0].Next/1e9 != want.Next/1e9 || all[0].Shard != want.Shard || all[0].Sink != want.Sink || all[0].Reason != want.Reason {
 		t.Errorf("stopped: %+v, want about %+v", all, want)
 	}
@@ -143,8 +143,8 @@ func TestStopped(t *testing.T) {
 	}
 	clear(c.refuses)
 	c.steps(t, w, 2*time.Minute)
-	if len(w.Stopped()) > 0 {
-		t.Errorf("still stopped: %+v", w.Stopped())
+	if len(w.Holds()) > 0 {
+		t.Errorf("still stopped: %+v", w.Holds())
 	}
 	for sink, least := range map[string]int{"mount-az-aggregated": 500, "mount-el-aggregated": 7000} {
 		starts := c.of(sink)
@@ -165,15 +165,15 @@ func TestStoppedBeginsAnew(t *testing.T) {
 	w := NewWorker(c.plan, c, false)
 	c.refuses["mount-az-aggregated"] = true
 	c.steps(t, w, 5*time.Second)
-	if len(w.Stopped()) != 1 {
-		t.Fatalf("stopped: %+v", w.Stopped())
+	if len(w.Holds()) != 1 {
+		t.Fatalf("stopped: %+v", w.Holds())
 	}
 	Lost{[]stream.Partition{azimuth}}.apply(w.firstSize())
 	for _, e := range c.assigned()[1:] {
 		e.apply(w.firstSize())
 	}
-	if len(w.Stopped()) != 0 {
-		t.Errorf("stopped: %+v", w.Stopped())
+	if len(w.Holds()) != 0 {
+		t.Errorf("stopped: %+v", w.Holds())
 	}
 }
 
@@ -196,8 +196,8 @@ func TestStoppedShardsOfASink(t *testing.T) {
 	const n = 50
 	c, w := partitions(t, n, stream.None)
 	c.steps(t, w, 10*time.Minute)
-	if got := len(c.tries); len(w.Stopped()) != n || !c.alone || got > 20 {
-		t.Errorf("%d are stopped after %d tries, alone: %v", len(w.Stopped()), got, c.alone)
+	if got := len(c.tries); len(w.Holds()) != n || !c.alone || got > 20 {
+		t.Errorf("%d are stopped after %d tries, alone: %v", len(w.Holds()), got, c.alone)
 	}
 	if n := len(c.of("mount-el-aggregated")); n < 5900 {
 		t.Errorf("%d results of the other sink", n)
@@ -211,8 +211,8 @@ func TestStoppedShardsOfASinkEach(t *testing.T) {
 	c, w := partitions(t, 3, stream.None)
 	c.record = true
 	c.steps(t, w, 10*time.Minute)
-	if got := len(c.tries); len(w.Stopped()) != 3 || !c.alone || got < 3*14 || got > 3*16 {
-		t.Errorf("%d are stopped after %d tries, alone: %v", len(w.Stopped()), got, c.alone)
+	if got := len(c.tries); len(w.Holds()) != 3 || !c.alone || got < 3*14 || got > 3*16 {
+		t.Errorf("%d are stopped after %d tries, alone: %v", len(w.Holds()), got, c.alone)
 	}
 	wantHealed(t, c, w, time.Second)
 }
@@ -222,10 +222,10 @@ func TestStoppedShardsOfASinkEach(t *testing.T) {
 func wantHealed(t *testing.T, c *refusing, w *Worker, within time.Duration) {
 	t.Helper()
 	clear(c.refuses)
-	next := slices.MinFunc(w.Stopped(), func(a, b Stopped) int { return int(a.Next - b.Next) }).Next
+	next := slices.MinFunc(w.Holds(), func(a, b Hold) int { return int(a.Next - b.Next) }).Next
 	c.steps(t, w, time.Duration(next-c.now)+within+time.Second)
-	if len(w.Stopped()) > 0 {
-		t.Errorf("%d still stopped, %v after one went through", len(w.Stopped()), within)
+	if len(w.Holds()) > 0 {
+		t.Errorf("%d still stopped, %v after one went through", len(w.Holds()), within)
 	}
 }
 

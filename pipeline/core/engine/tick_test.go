@@ -44,7 +44,7 @@ func TestTicksFitTheMetadata(t *testing.T) {
 	for m := range int64(7 * 24 * 60) {
 		p.updateTick(m*1_000_000, 1_700_000_000e9+m*checkpoint.Minute, 0, false)
 	}
-	c := checkpoint.Checkpoint{Largest: 1_700_000_000e9, Closed: 1_700_000_000e9, Skipped: stream.None, Forgotten: stream.None, Ticks: p.replay.ticks}
+	c := checkpoint.Checkpoint{Largest: 1_700_000_000e9, CommittedThrough: 1_700_000_000e9, Skipped: stream.None, Forgotten: stream.None, Ticks: p.replay.ticks}
 	if n := len(c.Encode(p.offsets.applied)); n > checkpoint.MaxMetadata {
 		t.Errorf("%d ticks take %d bytes, more than %d", len(p.replay.ticks), n, checkpoint.MaxMetadata)
 	}
@@ -98,7 +98,7 @@ func readSpan(t *testing.T, committed int64, ticks []checkpoint.Tick, seconds []
 	position := checkpoint.Position{
 		Partition: testkit.P0, Offset: committed, Committed: true, Stop: stream.None,
 		Checkpoint: checkpoint.Checkpoint{
-			Ticks: ticks, Largest: seconds[0] * second, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None,
+			Ticks: ticks, Largest: seconds[0] * second, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None,
 		},
 	}
 	synced := Synced{Owned: []stream.Partition{testkit.P0}, Counts: map[string]int32{"mount-az": 1}}

@@ -85,7 +85,7 @@ func (w *Worker) restoreDeduplicator(pos *checkpoint.Position) error {
 		nextOffset:   start.Offset,
 		byFieldNames: w.firstSize().plan.Sources[inSizes[0].Source].Unique.ByFieldNames,
 	}
-	fromSnapshot := earliest.HasFilter()
+	fromSnapshot := earliest.HasUniqueState()
 	if fromSnapshot {
 		saved := inSizes[slices.Index(positions, earliest)].dedup.saved
 		decoded, err := unique.Decode(rules, saved)

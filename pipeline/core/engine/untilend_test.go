@@ -68,7 +68,7 @@ func TestUntilEndIsReached(t *testing.T) {
 				delete(origin.Stops, id) // the partition was created later
 				n = 0
 			}
-			k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Largest: stream.None, Closed: closed, Skipped: stream.None, Forgotten: stream.None}
+			k := checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Largest: stream.None, CommittedThrough: closed, Skipped: stream.None, Forgotten: stream.None}
 			pos := checkpoint.Position{Partition: id, Stop: n, End: stream.End{Stable: n, High: n, Asked: 1e18}, Checkpoint: k, Committed: closed != stream.None}
 			if pos.Committed {
 				pos.Metadata = k.Encode(0)

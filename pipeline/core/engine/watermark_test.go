@@ -120,7 +120,7 @@ func TestStatusPredictsWhenSilenceClosesEmptyWindows(t *testing.T) {
 			if err := m.run(1); err != nil {
 				t.Fatal(err)
 			}
-			if closed := status().Closed >= end; closed != (left == 0) {
+			if closed := status().ClosedThrough >= end; closed != (left == 0) {
 				t.Fatalf("%d s before its time, the window to %d s has closed=%v", left, second, closed)
 			}
 		}

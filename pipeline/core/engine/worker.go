@@ -136,7 +136,7 @@ func (w *Worker) applyEvents(fetch *Fetch) {
 	}
 }
 
-// firstSize returns the size of window, as opposed to those of the rollups. The exported methods of Worker report on
+// firstSize returns the size of window, as opposed to those of the rollups. The methods of Worker report on
 // this size unless they say otherwise.
 func (w *Worker) firstSize() *Size { return w.sizes[0] }
 
@@ -147,8 +147,7 @@ func (w *Worker) anyShard(condition func(*shard) bool) bool {
 	})
 }
 
-// Sizes returns the window sizes of a worker: that of window, and then those of the rollups. Like some others in this
-// package, it is a function because the methods of Worker are public API.
+// Sizes returns the window sizes of a worker: that of window, and then those of the rollups.
 func Sizes(w *Worker) []*Size { return w.sizes }
 
 // Totals returns, for each partition, the outcomes of the offsets that this worker has committed.

@@ -42,7 +42,7 @@ func TestNothingIsReadBeforeItBegins(t *testing.T) {
 	plan := testkit.Compiled(t, func(p *spec.Pipeline) { p.Window.Size = 10 * time.Second })
 	begins := func(id stream.Partition, closed int64) Assigned {
 		return Assigned{Positions: []checkpoint.Position{{Partition: id, Stop: stream.None, Checkpoint: checkpoint.Checkpoint{
-			Fingerprint: plan.Fingerprint, Largest: stream.None, Closed: closed, Skipped: closed, Forgotten: stream.None,
+			Fingerprint: plan.Fingerprint, Largest: stream.None, CommittedThrough: closed, Skipped: closed, Forgotten: stream.None,
 		}}}}
 	}
 	both := Synced{Owned: []stream.Partition{testkit.P0, testkit.P1}, Counts: map[string]int32{"mount-az": 2}}
@@ -66,7 +66,7 @@ func TestNothingIsReadBeforeItBegins(t *testing.T) {
 		t.Fatalf("resumed %v, %d commits", c.resumed, len(c.commits))
 	}
 	for _, o := range c.commits[0].Offsets {
-		if k, err := checkpoint.DecodeCheckpoint(o.Metadata, o.At); err != nil || k.Closed != 50e9 || o.At != 0 {
+		if k, err := checkpoint.DecodeCheckpoint(o.Metadata, o.At); err != nil || k.CommittedThrough != 50e9 || o.At != 0 {
 			t.Errorf("begins with %+v, %v", k, err)
 		}
 	}
@@ -95,7 +95,7 @@ func (c *slow) Poll(Request) (Fetch, error) {
 	f := Fetch{Now: c.now, Busy: c.now < c.done}
 	if c.polls == 1 {
 		f.Events = []Event{Synced{Owned: []stream.Partition{testkit.P0}, Counts: map[string]int32{"mount-az": 1}}, Assigned{Positions: []checkpoint.Position{{Partition: testkit.P0, Stop: stream.None,
-			Checkpoint: checkpoint.Checkpoint{Fingerprint: c.plan.Fingerprint, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None}}}}}
+			Checkpoint: checkpoint.Checkpoint{Fingerprint: c.plan.Fingerprint, Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None}}}}}
 		return f, nil
 	}
 	b := stream.Batch{Partition: testkit.P0, Next: c.next + 1, Offsets: []int64{c.next}, Times: []int64{c.next * 1e9}, Schemas: []int32{1}}
@@ -201,7 +201,7 @@ func (c *script) Poll(Request) (Fetch, error) {
 		for p := range c.parts {
 			owned = append(owned, stream.Partition{Topic: "mount-az", ID: p})
 			all.Positions = append(all.Positions, checkpoint.Position{Partition: owned[p], Stop: stream.None, End: stream.End{Asked: stream.None}, Checkpoint: checkpoint.Checkpoint{
-				Fingerprint: c.plan.Fingerprint, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None,
+				Fingerprint: c.plan.Fingerprint, Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None,
 			}})
 		}
 		f.Events = []Event{Synced{Owned: owned, Counts: map[string]int32{"mount-az": c.parts}}, all}

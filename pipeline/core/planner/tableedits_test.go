@@ -32,7 +32,7 @@ func TestStoredTableMarks(t *testing.T) {
 		t.Errorf("a commit stores %q, want %q", got, stored)
 	}
 
-	k := checkpoint.Checkpoint{Largest: 1_780_000_000e9, Closed: june2025}
+	k := checkpoint.Checkpoint{Largest: 1_780_000_000e9, CommittedThrough: june2025}
 	checkpoint.SetTables(&k, plan.Sources[0].TableMarks)
 	const storedValues = "36addc352b257f72"
 	if got := fmt.Sprintf("%x", k.Sections[checkpoint.SectionValues]); got != storedValues {

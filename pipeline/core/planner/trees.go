@@ -13,8 +13,6 @@ import (
 // This file gives access to the trees of a plan's expressions. Compile parses each expression once and keeps its tree.
 // A check that wants to know what an expression means has to look at that tree, because the text of the same
 // expression can have any spaces, quotes and brackets.
-//
-// These are functions because other programs can reach the plan's types, so a method would become part of the public API.
 
 // Parser returns the parser for the expressions of a pipeline with this window.
 func Parser(w spec.Window) expression.Parser {

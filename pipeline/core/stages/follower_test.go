@@ -81,7 +81,7 @@ func (c *chain) commit(stage, topic string, history checkpoint.SinkHistory) {
 	plan := c.plans[stage]
 	k := checkpoint.Checkpoint{
 		Fingerprint: plan.Fingerprint, Settings: plan.Settings,
-		Largest: stream.None, Closed: int64(time.Hour), Skipped: stream.None, Forgotten: stream.None,
+		Largest: stream.None, CommittedThrough: int64(time.Hour), Skipped: stream.None, Forgotten: stream.None,
 	}
 	k.Sections[checkpoint.SectionSink] = history.Section()
 	c.Commits[stage][stream.Partition{Topic: topic}] = checkpoint.Committed{Metadata: k.Encode(0)}

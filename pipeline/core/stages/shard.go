@@ -137,7 +137,7 @@ func (r *reading) addPartition(s *Shard, link Link, id stream.Partition, offset 
 	s.add(link.Size().Windows, stored, offset, isRaw)
 	if isRaw && stored.Largest != stream.None {
 		// Silence may have closed windows beyond the last record.
-		r.newest.Add(max(stored.Largest, stream.Plus(stored.Closed, link.Size().Grace)), stored.Delay)
+		r.newest.Add(max(stored.Largest, stream.Plus(stored.CommittedThrough, link.Size().Grace)), stored.Delay)
 	}
 
 	key := noiseKey{input{link.Reader, link.Topic}, id}
@@ -161,7 +161,7 @@ func (r *reading) addPartition(s *Shard, link Link, id stream.Partition, offset 
 // no earlier stage.
 func (s *Shard) add(w stream.Windows, stored *checkpoint.Checkpoint, offset int64, isRaw bool) {
 	// The offsets of a shard can be split over several commits, and the latest one counts.
-	s.CommittedThrough = max(s.CommittedThrough, stored.Closed)
+	s.CommittedThrough = max(s.CommittedThrough, stored.CommittedThrough)
 	s.history.Merge(stored.SinkHistory())
 	s.writesAfter = max(s.writesAfter, checkpoint.WritesAfter(stored))
 	if checkpoint.OwesResults(w, stored, offset) {

@@ -41,7 +41,7 @@ func newDriver(plan *planner.Plan, counts map[string]int32, ledger *spans.Ledger
 			assigned.Positions = append(assigned.Positions, checkpoint.Position{
 				Partition: id, Stop: stream.None, End: endAt(0, now, live), Incomplete: stream.None,
 				CompleteFrom: new(int64(stream.None)), // Nothing came before the records of a rig.
-				Checkpoint:   checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Largest: stream.None, Closed: stream.None, Skipped: stream.None, Forgotten: stream.None},
+				Checkpoint:   checkpoint.Checkpoint{Fingerprint: plan.Fingerprint, Largest: stream.None, CommittedThrough: stream.None, Skipped: stream.None, Forgotten: stream.None},
 			})
 		}
 	}

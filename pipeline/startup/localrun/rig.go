@@ -159,7 +159,7 @@ func (r *Rig) EventTime(record *kgo.Record) (int64, error) {
 }
 
 // Fates says what happened to the records of a topic. It is complete after Rig.Finish.
-func (s *Stage) Fates(topic string) engine.Fates {
+func (s *Stage) Fates(topic string) engine.Outcomes {
 	var sum engine.Counts
 	if s.driver == nil {
 		return sum.Records()

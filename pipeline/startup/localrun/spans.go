@@ -97,7 +97,7 @@ func (s *Stage) settle() error {
 	}
 	err := s.driver.feed(s.rig.now, true, nil, spans.News{Mark: s.rig.now})
 	for _, e := range engine.SpanEntries(s.driver.Worker) {
-		if e.Fate.Lost() {
+		if e.Outcome.Lost() {
 			err = cmp.Or(err, s.rig.OnSpan(s, e))
 		}
 	}

@@ -72,7 +72,7 @@ type Counts struct {
 // Records is the number of records that were tried.
 func (c Counts) Records() int64 { return c.Used + c.Filtered + c.Bad + c.Late + c.Duplicate }
 
-func (c Counts) plus(f engine.Fates) Counts {
+func (c Counts) plus(f engine.Outcomes) Counts {
 	return Counts{c.Used + f.Aggregated + f.Outside, c.Filtered + f.Filtered + f.Deleted, c.Bad + f.Bad, c.Late + f.Late, c.Duplicate + f.Duplicate}
 }
 

@@ -30,7 +30,7 @@ func topicsOf(commits map[stream.Partition]checkpoint.Committed) (all []topic) {
 			continue
 		}
 		if known, ok := byName[id.Topic]; ok {
-			k.Largest, k.Closed = max(k.Largest, known.Largest), max(k.Closed, known.Closed)
+			k.Largest, k.CommittedThrough = max(k.Largest, known.Largest), max(k.CommittedThrough, known.CommittedThrough)
 		}
 		byName[id.Topic] = topic{k, id.Topic}
 	}
@@ -67,8 +67,8 @@ func (z size) leavers(commits map[stream.Partition]checkpoint.Committed, reads f
 		if sink, ok := z.sharedSink(t); ok && through > z.closed[sink] {
 			shared.add(sink, z.closed[sink], through)
 			sharers = append(sharers, t.name)
-		} else if !ok && !goesOn[sink] && through > t.Closed && z.Snapshots.Enabled && z.isDropping(t) {
-			alone.add(z.Sink(t.name), t.Closed, through)
+		} else if !ok && !goesOn[sink] && through > t.CommittedThrough && z.Snapshots.Enabled && z.isDropping(t) {
+			alone.add(z.Sink(t.name), t.CommittedThrough, through)
 			loners = append(loners, t.name)
 		}
 	}

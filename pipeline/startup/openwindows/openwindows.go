@@ -157,7 +157,7 @@ func changes(pos *checkpoint.Position) bool {
 }
 
 // byWeight has the fates. If the partitions of a shard differ, its windows are said to have the last one.
-var byWeight = []checkpoint.Fate{checkpoint.Recomputed, checkpoint.Continued, checkpoint.OldLimits, checkpoint.OldStart, checkpoint.OldTables, checkpoint.Mixed}
+var byWeight = []checkpoint.Outcome{checkpoint.Recomputed, checkpoint.Continued, checkpoint.OldLimits, checkpoint.OldStart, checkpoint.OldTables, checkpoint.Mixed}
 
 // fates says what becomes of the open windows that are not skipped.
 func (z size) fates() (all []Cost) {
@@ -196,15 +196,15 @@ func (z size) fates() (all []Cost) {
 	return all
 }
 
-func fateOf(pos *checkpoint.Position) checkpoint.Fate {
-	if pos.Takeover.Fate == checkpoint.Continued && pos.Snapshot == nil {
+func fateOf(pos *checkpoint.Position) checkpoint.Outcome {
+	if pos.Takeover.Outcome == checkpoint.Continued && pos.Snapshot == nil {
 		return checkpoint.Recomputed // as after any restart
 	}
-	return pos.Takeover.Fate
+	return pos.Takeover.Outcome
 }
 
 // fateText returns what follows the name of some windows, or of one.
-func fateText(fate checkpoint.Fate, one bool) (finding.Code, string) {
+func fateText(fate checkpoint.Outcome, one bool) (finding.Code, string) {
 	continues, is := verb(one, "continues", "continue"), verb(one, "is", "are")
 	switch fate {
 	case checkpoint.Recomputed:
@@ -233,7 +233,7 @@ func (z size) incomplete() (w windows) {
 			written = checkpoint.WritesAfter(&k) // The windows of a lead-in are no loss.
 		}
 		if pos.Takeover != nil {
-			written = max(written, pos.Takeover.Closed)
+			written = max(written, pos.Takeover.CommittedThrough)
 		}
 		if spans := z.Spec.Window.Spans; spans != nil && spans.Overlap {
 			written = stream.None // An open span can begin, and lack records, before the end of a written one.

@@ -38,10 +38,10 @@ func TestDates(t *testing.T) {
 
 func TestOf(t *testing.T) {
 	pos := checkpoint.Position{Partition: stream.Partition{Topic: "a"}, Incomplete: stream.None, Snapshot: &checkpoint.Snapshot{}}
-	pos.Checkpoint.Closed, pos.Checkpoint.Largest = at(3, 1, 0), at(3, 9, 0)
+	pos.Checkpoint.CommittedThrough, pos.Checkpoint.Largest = at(3, 1, 0), at(3, 9, 0)
 	f := func(changed string, unloaded bool, code finding.Code, severity finding.Severity, says string) {
 		t.Helper()
-		pos.Takeover = &checkpoint.Takeover{Changed: []string{changed}, Closed: at(3, 1, 0), OpenThrough: at(4, 1, 0)}
+		pos.Takeover = &checkpoint.Takeover{Changed: []string{changed}, CommittedThrough: at(3, 1, 0), OpenThrough: at(4, 1, 0)}
 		commits := map[stream.Partition]checkpoint.Committed{pos.Partition: {Metadata: pos.Checkpoint.Encode(0)}}
 		all := Of(planOf(t, "1mo"), Start{Positions: []checkpoint.Position{pos}, Commits: commits, Reads: func(string) bool { return true }, Unloaded: unloaded})
 		if last := all[len(all)-1]; last.Code != code || last.Severity != severity || !strings.Contains(last.Text, says) {

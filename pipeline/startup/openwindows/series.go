@@ -18,7 +18,7 @@ func (z size) series() (all []Cost) {
 	var why, results []string
 	for _, pos := range z.positions {
 		c := pos.Carry
-		if c == nil || c.Closed == stream.None && c.Baselines == "" {
+		if c == nil || c.CommittedThrough == stream.None && c.Baselines == "" {
 			continue
 		}
 		first := z.after(max(z.closedOf(pos), 0))

@@ -53,7 +53,7 @@ func nameTables(tables []planner.UsedTable) string {
 }
 
 // afterEdit returns what follows the text of a fate if a table was edited, and otherwise "".
-func (z size) afterEdit(fate checkpoint.Fate) (text string) {
+func (z size) afterEdit(fate checkpoint.Outcome) (text string) {
 	edited := z.editedTables()
 	switch {
 	case edited == nil:
@@ -84,7 +84,7 @@ func (z size) lastSnapshots() string {
 	var saved []int64 // clock times
 	records := int64(0)
 	for _, pos := range z.positions {
-		if !changes(pos) || pos.Takeover.Fate != checkpoint.OldTables {
+		if !changes(pos) || pos.Takeover.Outcome != checkpoint.OldTables {
 			continue
 		}
 		records += pos.Offset - pos.Checkpoint.Replay

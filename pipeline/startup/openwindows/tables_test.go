@@ -14,7 +14,7 @@ func TestLastSnapshots(t *testing.T) {
 		z := size{Plan: planOf(t, "1mo")}
 		for _, written := range savedAt {
 			pos := &checkpoint.Position{Offset: 100, Snapshot: &checkpoint.Snapshot{}}
-			pos.Takeover = &checkpoint.Takeover{Changed: []string{specfields.HashTables}, Fate: checkpoint.OldTables}
+			pos.Takeover = &checkpoint.Takeover{Changed: []string{specfields.HashTables}, Outcome: checkpoint.OldTables}
 			pos.Checkpoint.Replay = 70
 			pos.Snapshot.Written = written
 			z.positions = append(z.positions, pos)

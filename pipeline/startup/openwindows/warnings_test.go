@@ -16,7 +16,7 @@ import (
 func onMarch9() checkpoint.Position {
 	pos := checkpoint.Position{Partition: stream.Partition{Topic: "a"}, Committed: true, Incomplete: stream.None}
 	pos.End.Asked = at(3, 9, 12)
-	pos.Checkpoint.Closed = at(3, 9, 0)
+	pos.Checkpoint.CommittedThrough = at(3, 9, 0)
 	pos.Checkpoint.Skipped = stream.None
 	pos.Checkpoint.Largest = at(3, 9, 11)
 	return pos
@@ -79,7 +79,7 @@ func TestEstimatedStartNamesCompleteFrom(t *testing.T) {
 func TestFindingOfTheSameStartNamesItsWarning(t *testing.T) {
 	pos := onMarch9()
 	pos.Takeover = &checkpoint.Takeover{
-		Changed: []string{specfields.HashDerive}, Fate: checkpoint.Mixed, Closed: at(3, 9, 0), OpenThrough: at(3, 10, 0),
+		Changed: []string{specfields.HashDerive}, Outcome: checkpoint.Mixed, CommittedThrough: at(3, 9, 0), OpenThrough: at(3, 10, 0),
 	}
 	const mixed = "warning[windows-mixed]: The 1d window from 2024-03-09 to 2024-03-10 UTC is computed under two specs. " +
 		"The records so far stay as the old spec counted them, and later ones follow the new spec. The results %s" +

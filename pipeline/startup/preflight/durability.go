@@ -114,7 +114,7 @@ func (c *check) committedThrough(id stream.Partition) int64 {
 	if err != nil {
 		return stream.None
 	}
-	return stored.Closed
+	return stored.CommittedThrough
 }
 
 // roundHistory rounds an age up to hours or days, so that thousands of sinks need only a few different settings.

@@ -138,7 +138,7 @@ func (c *check) warnOfSpans(ctx context.Context, plan *planner.Spans, topic *Top
 	ledger.Take(spans.News{Declared: declared}, time.Now().UnixNano(), stream.None)
 	byOutcome, inTAI := [spans.NumOutcomes][]spans.Entry{}, 0
 	for _, e := range ledger.Entries() {
-		byOutcome[e.Fate] = append(byOutcome[e.Fate], e)
+		byOutcome[e.Outcome] = append(byOutcome[e.Outcome], e)
 		if e.Span != nil && e.Span.End-e.Stamp >= leastTAILead && e.Span.End-e.Stamp <= mostTAILead {
 			inTAI++
 		}

@@ -82,7 +82,7 @@ func replaced(c *check, usable Topics) (deployed *checkpoint.Checkpoint) {
 		case err != nil:
 		case !checkpoint.TakesOtherRecords(&k, c.plan.Fingerprint, c.plan.Settings):
 			return nil
-		case deployed == nil || k.Closed > deployed.Closed:
+		case deployed == nil || k.CommittedThrough > deployed.CommittedThrough:
 			deployed = &k
 		}
 	}

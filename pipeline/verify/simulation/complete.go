@@ -163,8 +163,8 @@ func (j *judge) checkCuts(s *session, positions []checkpoint.Position) {
 				continue
 			case !l.begun():
 				c.wanted = max(c.wanted, j.unwanted(s, l, b))
-				// rollupJudge lowers Closed if it has judged a skip itself, and only Skipped shows that skip then.
-				c.skipped = max(c.skipped, pos.Checkpoint.Closed, pos.Checkpoint.Skipped)
+				// rollupJudge lowers CommittedThrough if it has judged a skip itself, and only Skipped shows that skip then.
+				c.skipped = max(c.skipped, pos.Checkpoint.CommittedThrough, pos.Checkpoint.Skipped)
 				// A shard goes on even if all its committed topics were recreated. A partition then joins it, so the
 				// windows that may lack records are named, and not skipped.
 				if j.hasOffsets(l) && pos.Partial != 0 {

@@ -55,7 +55,7 @@ func (s *script) sourcesWithoutTables() []spec.Source {
 // keepsOldCells reports whether a position warns that its earlier records stay as the old table had them, and has a
 // reason to: a table was really edited, and the shard has lost records.
 func (w *world) keepsOldCells(pos *checkpoint.Position) bool {
-	warns := pos.Takeover != nil && pos.Takeover.Fate == checkpoint.OldTables
+	warns := pos.Takeover != nil && pos.Takeover.Outcome == checkpoint.OldTables
 	return warns && w.scripts[1].hasEditedPast() && w.hasLostRecords(w.judge.ledger(pos.Partition))
 }
 
@@ -66,7 +66,7 @@ func (w *world) hasLostRecords(l *shardModel) bool {
 // keepsOldRows reports whether a position warns that its earlier records stay as the old limits or the old table had
 // them, and has a reason to.
 func (w *world) keepsOldRows(pos *checkpoint.Position) bool {
-	underOldLimits := pos.Takeover != nil && pos.Takeover.Fate == checkpoint.OldLimits
+	underOldLimits := pos.Takeover != nil && pos.Takeover.Outcome == checkpoint.OldLimits
 	return w.keepsOldCells(pos) || underOldLimits && w.hasLostRecords(w.judge.ledger(pos.Partition))
 }
 

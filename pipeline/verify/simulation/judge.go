@@ -352,7 +352,7 @@ func (j *judge) heads(s *session, l *shardModel, offsets []engine.Offset) int64 
 
 // finalAtStart returns the end of the last skipped window of a new position, leaving aside those of a lead-in.
 func finalAtStart(pos checkpoint.Position) int64 {
-	return min(pos.Checkpoint.Skipped, pos.Checkpoint.Closed)
+	return min(pos.Checkpoint.Skipped, pos.Checkpoint.CommittedThrough)
 }
 
 // read judges the offsets that a commit passes.

@@ -122,7 +122,7 @@ func (j *judge) forgetPlacements(l *shardModel) {
 // earlier record may be in a window that is written later. Windows up to most may lack records
 // that retention has removed, and are skipped.
 func (j *judge) checkFollows(l *shardModel, b *partitionModel, pos checkpoint.Position, most int64) {
-	closed := pos.Checkpoint.Closed
+	closed := pos.Checkpoint.CommittedThrough
 	if closed < l.closed || closed > max(l.closed, most) {
 		j.violate("%v continues at committed-through %s, its sink has windows to %s, and those to %s may lack records", b.id, j.w.clockTime(closed), j.w.clockTime(l.closed), j.w.clockTime(most))
 	}

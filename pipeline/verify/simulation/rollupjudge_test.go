@@ -147,7 +147,7 @@ func (r *rollupJudge) located(s *session, positions []checkpoint.Position) {
 				if !l.follows {
 					continue // the usual judge would find no reason for the skip
 				}
-				pos.Checkpoint.Closed = l.closed
+				pos.Checkpoint.CommittedThrough = l.closed
 			}
 			if !j.absent[l] {
 				own = append(own, pos)
@@ -316,7 +316,7 @@ func (r *rollupJudge) add(j *sizeJudge, view *session, part *engine.Commit) {
 			*b = partitionModel{source: b.source, index: i, largest: none, groups: map[int64]map[string]bool{}}
 			if trimmed = trimmed || len(b.trims) > 0; pos.Committed {
 				b.begun, b.done, b.largest, b.delay = true, pos.Offset, pos.Checkpoint.Largest, pos.Checkpoint.Delay
-				b.raised, b.refused, l.closed = slices.Clone(like.raised), slices.Clone(like.refused), max(l.closed, pos.Checkpoint.Closed)
+				b.raised, b.refused, l.closed = slices.Clone(like.raised), slices.Clone(like.refused), max(l.closed, pos.Checkpoint.CommittedThrough)
 			}
 		}
 		// If the commits are split, the spec without the rollup may not have reached every partition.

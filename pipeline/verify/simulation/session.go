@@ -175,7 +175,7 @@ func (s *session) assign(offsets map[stream.Partition]checkpoint.Committed) {
 	judged := withMetadata(positions, offsets)
 	s.w.referee.located(s, judged)
 	for _, pos := range judged {
-		s.w.logf("%s: assigned %v at %d, done %d, committed-through %s", s, pos.Partition, pos.Checkpoint.Replay, pos.Offset, s.w.clockTime(pos.Checkpoint.Closed))
+		s.w.logf("%s: assigned %v at %d, done %d, committed-through %s", s, pos.Partition, pos.Checkpoint.Replay, pos.Offset, s.w.clockTime(pos.Checkpoint.CommittedThrough))
 		s.taken[pos.Partition] = pos
 		delete(s.readings, pos.Partition)
 		s.cursors = append(s.cursors, &cursor{

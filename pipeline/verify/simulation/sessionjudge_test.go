@@ -248,8 +248,8 @@ func (j *sessionJudge) begin(s *session, l *shardModel, b *partitionModel) {
 		start = spec.StartEarliest // a topic that appears later is read whole
 	}
 	truncated := slices.ContainsFunc(l.books, func(b *partitionModel) bool { return b.begin(j.w.now) > 0 })
-	if l.follows && !l.begun() && (k.Closed < l.closed || k.Closed > l.closed && (!truncated || pos.Incomplete != k.Closed)) {
-		j.violate("%v continues at committed-through %s, and its sink has sessions to %s", b.id, j.w.clockTime(k.Closed), j.w.clockTime(l.closed))
+	if l.follows && !l.begun() && (k.CommittedThrough < l.closed || k.CommittedThrough > l.closed && (!truncated || pos.Incomplete != k.CommittedThrough)) {
+		j.violate("%v continues at committed-through %s, and its sink has sessions to %s", b.id, j.w.clockTime(k.CommittedThrough), j.w.clockTime(l.closed))
 	}
 	b.done = b.begin(j.w.now)
 	if b.done > 0 {

@@ -20,7 +20,7 @@ func (j *judge) stands(s *session, worker *engine.Worker) {
 				j.violate("status: %s: %+v", s, *p)
 			}
 		}
-		if replaying != sh.Replaying || sh.Decided > sh.Closed || sh.Due != stream.None && sh.Due <= sh.Decided || len(sh.Partitions) > sh.Owned && sh.Torn == stream.None && is.Joined {
+		if replaying != sh.Replaying || sh.CommittedThrough > sh.ClosedThrough || sh.Due != stream.None && sh.Due <= sh.CommittedThrough || len(sh.Partitions) > sh.Owned && sh.SplitSince == stream.None && is.Joined {
 			j.violate("status: %s: %+v", s, *sh)
 		}
 	}

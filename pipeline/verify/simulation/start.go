@@ -42,10 +42,10 @@ func (j *judge) checkLeadIn(b *partitionModel, pos checkpoint.Position) int64 {
 	if !j.s.followsSeries() || !isNew || k.Skipped == none {
 		return high
 	}
-	from := k.Closed + j.s.advance() - j.size()
+	from := k.CommittedThrough + j.s.advance() - j.size()
 	least := min(max(j.size(), j.s.leastLookBack()), j.s.reachOfSample())
 	most := least + j.s.advance() // A lead-in has whole windows.
-	if lookBack := k.Skipped - k.Closed; lookBack < least || lookBack > most {
+	if lookBack := k.Skipped - k.CommittedThrough; lookBack < least || lookBack > most {
 		j.violate("%v looks back by %d s, and should by %d to %d s", b.id, lookBack/sec, least/sec, most/sec)
 	}
 	if j.s.timed(b.id.Topic) {
@@ -133,16 +133,16 @@ func (j *judge) checkSkipped(s *session, positions []checkpoint.Position) {
 		if pos.Committed || l.begun() || l.follows || l.closed != none {
 			continue
 		}
-		covered := max(pos.Checkpoint.Closed, pos.Checkpoint.Skipped)
+		covered := max(pos.Checkpoint.CommittedThrough, pos.Checkpoint.Skipped)
 		hasOldCommits := slices.ContainsFunc(l.books, func(b *partitionModel) bool { return b.replaced })
 		if hasOldCommits && pos.Partial != 0 { // Such a shard is not new, so it writes its windows with a warning.
 			covered = max(covered, pos.Partial)
 		}
 		if begun := j.startTime(s); j.begunByField(s, pos) && covered < j.s.pane(begun-1)+j.size() {
-			j.violate("%v: committed-through %s, and windows from before the start, %s, are not skipped", pos.Partition, j.w.clockTime(pos.Checkpoint.Closed), j.w.clockTime(begun))
+			j.violate("%v: committed-through %s, and windows from before the start, %s, are not skipped", pos.Partition, j.w.clockTime(pos.Checkpoint.CommittedThrough), j.w.clockTime(begun))
 		}
-		if most := j.mostSkipped(s, l, positions); max(pos.Checkpoint.Closed, pos.Checkpoint.Skipped) > most {
-			j.violate("%v begins at %d with committed-through %s, should be %s at most", pos.Partition, pos.Offset, j.w.clockTime(pos.Checkpoint.Closed), j.w.clockTime(most))
+		if most := j.mostSkipped(s, l, positions); max(pos.Checkpoint.CommittedThrough, pos.Checkpoint.Skipped) > most {
+			j.violate("%v begins at %d with committed-through %s, should be %s at most", pos.Partition, pos.Offset, j.w.clockTime(pos.Checkpoint.CommittedThrough), j.w.clockTime(most))
 		}
 		b := l.book(pos.Partition)
 		first := b.begin(j.w.now)

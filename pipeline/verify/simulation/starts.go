@@ -101,7 +101,7 @@ func (s *session) noteStarts(positions []checkpoint.Position, commits map[stream
 			lostAt:            w.lastLoss(src),
 		}
 		for _, size := range pos.Sizes() {
-			start.finalThrough = max(start.finalThrough, size.Checkpoint.Closed, size.Checkpoint.Skipped)
+			start.finalThrough = max(start.finalThrough, size.Checkpoint.CommittedThrough, size.Checkpoint.Skipped)
 			if !pos.Committed && size.Takeover != nil && w.lostOffsetsAt != none {
 				start.resumesFromSink = true
 			}

@@ -110,7 +110,7 @@ func (j *judge) takeOverPartition(s *session, l *shardModel, b *partitionModel, 
 		}
 		// Nor do such windows take back a record that was refused for its schema, even if a new rollup can read it now.
 		wasUnknown := b.entries[o].schema >= firstUnknown && slices.Contains(b.refused, o) && !hasCounted
-		if o < from && wasUnknown && pos.Takeover != nil && pos.Takeover.Fate == checkpoint.Continued {
+		if o < from && wasUnknown && pos.Takeover != nil && pos.Takeover.Outcome == checkpoint.Continued {
 			continue
 		}
 		j.again(l, b, o, from)

@@ -97,12 +97,12 @@ func (w *world) noteFilters(s *session, positions []checkpoint.Position) {
 		maySearch := slices.ContainsFunc(pos.Sizes(), func(size *checkpoint.Position) bool { return size.Takeover != nil || size.Added })
 		w.noteOldTables(s, pos)
 		switch from := pos.Earliest(); {
-		case from.HasFilter() && wasCut && from.Snapshot.Offset <= cut.committed:
+		case from.HasUniqueState() && wasCut && from.Snapshot.Offset <= cut.committed:
 			// The snapshot of a rollup is older than the cut, and has the lost rows after all. Both verdicts on their
 			// repeats are right, and the judge cannot tell which windows have which.
 			w.allow(allowance.RowsComeBack)
 			w.over = true
-		case from.HasFilter():
+		case from.HasUniqueState():
 			r.seen[filterRestored]++
 		case hasLostRows && (pos.First() == begin || maySearch || wasCut):
 			r.seen[filterCut]++
@@ -118,7 +118,7 @@ func (w *world) noteOldTables(s *session, pos *checkpoint.Position) {
 	entries, from := w.source(pos.Partition).entries, pos.Earliest()
 	for o := range entries {
 		switch e := &entries[o]; {
-		case !from.HasFilter() || int64(o) >= from.Snapshot.Offset:
+		case !from.HasUniqueState() || int64(o) >= from.Snapshot.Offset:
 			e.filteredBy = nil
 		case e.filteredBy == nil && w.keepsOldCells(from):
 			e.filteredBy = w.scripts[1-s.version]
@@ -212,7 +212,7 @@ func (j *judge) countRepeat(pos checkpoint.Position, o int64) {
 		return
 	}
 	pane := j.s.pane(j.s.when(b.id.Topic, e))
-	if pane+j.size() <= max(l.closed, pos.Checkpoint.Closed) {
+	if pane+j.size() <= max(l.closed, pos.Checkpoint.CommittedThrough) {
 		return
 	}
 	j.s.repeating.seen[repeatMissed]++

@@ -152,7 +152,7 @@ func (u *updatesJudge) checkPartials(j *sizeJudge, l *shardModel, s *session, c 
 	u.note(partialResults, len(partials))
 	shard := statusOf(&status, l)
 	checkCaughtUp(j.judge, l, s, shard)
-	u.checkOpen(j.judge, l, shard.Closed)
+	u.checkOpen(j.judge, l, shard.ClosedThrough)
 }
 
 // statusOf finds what a worker says of a shard, in any window size.

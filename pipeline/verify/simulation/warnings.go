@@ -132,10 +132,10 @@ func (j *judge) noteWindowsWithoutResults(l *shardModel, results []stream.Result
 // max_gap longer.
 func (j *judge) checkStoredWarnings(o engine.Offset) {
 	k, err := checkpoint.DecodeCheckpoint(o.Metadata, o.At)
-	if err != nil || k.Closed == none {
+	if err != nil || k.CommittedThrough == none {
 		return
 	}
-	firstOpenStart := j.s.pane(k.Closed) + j.s.advance() - j.size()
+	firstOpenStart := j.s.pane(k.CommittedThrough) + j.s.advance() - j.size()
 	stored, _ := warned.DecodeSection(k.Sections[checkpoint.SectionWarnings])
 	lastBad, _ := stored.Settled.LastBad(firstOpenStart)
 	for _, r := range stored.Settled {

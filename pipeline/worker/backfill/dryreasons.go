@@ -104,7 +104,7 @@ func (d *DryRun) revisionsIn(commits cluster.Commits) (all []pendingRevision) {
 		pending := pendingRevision{partition: id, offset: commit.Offset, revisableAfter: math.MaxInt64}
 		if live, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset); err == nil {
 			pending.dueAfter, pending.dueThrough = live.Unrevised()
-			pending.revisableAfter = warned.Earlier(live.Closed, int64(d.source.Live.Spec.Updates.Revise))
+			pending.revisableAfter = warned.Earlier(live.CommittedThrough, int64(d.source.Live.Spec.Updates.Revise))
 		}
 		all = append(all, pending)
 	}

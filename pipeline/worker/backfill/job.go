@@ -133,13 +133,13 @@ func (j *Job) positionOf(id stream.Partition, p *scannedPartition) checkpoint.Po
 		Incomplete: stream.None, // There is no skipped window to warn of.
 		End:        stream.End{Stable: p.offsets.To, High: p.offsets.To, Asked: j.task.startedAt},
 		Checkpoint: checkpoint.Checkpoint{
-			Fingerprint: j.task.Plan.Fingerprint,
-			Replay:      p.offsets.From,
-			Largest:     stream.None,
-			Closed:      p.windows.computeAfter, // This is the committed-through time.
-			Skipped:     p.windows.computeAfter,
-			Forgotten:   stream.None, // No record was refused for an unknown schema id.
-			Sections:    j.layout.windows.sessionSections(p.windows),
+			Fingerprint:      j.task.Plan.Fingerprint,
+			Replay:           p.offsets.From,
+			Largest:          stream.None,
+			CommittedThrough: p.windows.computeAfter, // This is the committed-through time.
+			Skipped:          p.windows.computeAfter,
+			Forgotten:        stream.None, // No record was refused for an unknown schema id.
+			Sections:         j.layout.windows.sessionSections(p.windows),
 		},
 	}
 	position.Checkpoint.Sections[checkpoint.SectionWarnings] = p.warned.EncodeAll()

@@ -13,10 +13,10 @@ import (
 
 // Blocked remembers which shards are reported as paused, or as blocked by their sinks.
 type Blocked struct {
-	reported []engine.Stopped
+	reported []engine.Hold
 	// A new membership knows that a shard is blocked only after it has tried to write. Until then, the shards that the
 	// previous one left blocked stay reported, so that rejoining the group does not pass for a repair.
-	inherited []engine.Stopped
+	inherited []engine.Hold
 }
 
 // Joined notes that a membership begins.
@@ -36,13 +36,13 @@ func isRebuilt(s *engine.Status) bool {
 }
 
 // Check takes the shards that the worker has stopped. If the list has changed, found is the complete new one.
-func (b *Blocked) Check(blocked []engine.Stopped) (found []finding.Finding, changed bool) {
+func (b *Blocked) Check(blocked []engine.Hold) (found []finding.Finding, changed bool) {
 	if len(b.inherited) > 0 {
 		seen := map[string]bool{}
 		for _, s := range blocked {
 			seen[s.Shard] = true
 		}
-		b.inherited = slices.DeleteFunc(b.inherited, func(s engine.Stopped) bool { return seen[s.Shard] })
+		b.inherited = slices.DeleteFunc(b.inherited, func(s engine.Hold) bool { return seen[s.Shard] })
 		blocked = slices.Concat(blocked, b.inherited)
 	}
 	if slices.Equal(blocked, b.reported) {

@@ -9,7 +9,7 @@ import (
 
 func TestRejoiningDoesNotRepairABlockedShard(t *testing.T) {
 	var b Blocked
-	check := func(when string, stopped []engine.Stopped, wantChange bool, want ...string) {
+	check := func(when string, stopped []engine.Hold, wantChange bool, want ...string) {
 		t.Helper()
 		found, changed := b.Check(stopped)
 		wantFindings(t, when, found, want...)
@@ -17,7 +17,7 @@ func TestRejoiningDoesNotRepairABlockedShard(t *testing.T) {
 			t.Errorf("%s: changed is %t", when, changed)
 		}
 	}
-	denied := []engine.Stopped{{Shard: "a", Sink: "out", Reason: "writes are denied"}}
+	denied := []engine.Hold{{Shard: "a", Sink: "out", Reason: "writes are denied"}}
 	check("at first", nil, false)
 	check("after a refusal", denied, true, "writes are denied")
 	check("a step later", denied, false)

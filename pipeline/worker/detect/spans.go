@@ -36,8 +36,8 @@ func (s *Spans) Check(entries []spans.Entry, now time.Time) (fresh []spans.Entry
 	fresh = slices.DeleteFunc(entries, func(e spans.Entry) bool { return e.Offset < s.next[e.Partition] })
 	for _, e := range fresh {
 		s.next[e.Partition] = e.Offset + 1
-		s.byOutcome[e.Fate].Records++
-		if e.Fate.Lost() {
+		s.byOutcome[e.Outcome].Records++
+		if e.Outcome.Lost() {
 			lost = append(lost, s.lose(e, now))
 		}
 	}
@@ -55,17 +55,17 @@ const namedSpans = 20
 
 // lose notes a span that gets no result, and returns its finding.
 func (s *Spans) lose(e spans.Entry, now time.Time) finding.Finding {
-	before := s.byOutcome[e.Fate]
+	before := s.byOutcome[e.Outcome]
 	lost := status.ExplainSpan(e)
 	lost.Records = before.Records
 	lost.Last = now
-	s.byOutcome[e.Fate] = lost
+	s.byOutcome[e.Outcome] = lost
 	topic := s.topic
 	f := finding.Problem(finding.SpansLost, "Some %s. One of them was declared in topic %s: %s",
 		lost.What, topic, words.Stop(lost.Example)).
 		Titled("Some "+lost.What).On(topic).Keyed(e.Partition, e.Offset).
 		With("spans", lost.Records, "topic", topic, "last", lost.Example).Do("%s", lost.Advice)
-	if e.Fate == spans.Closed {
+	if e.Outcome == spans.Closed {
 		s.missed = s.missed.With(engine.Gap{From: e.Span.Start, To: e.Span.End})
 		f = f.RunForAll(s.commands.Backfill(cluster.Moment(s.missed.From), cluster.Moment(s.missed.To), "--only-missing"))
 	}

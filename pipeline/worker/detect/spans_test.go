@@ -11,7 +11,7 @@ import (
 func TestSpansThatAreReadAgainCountOnce(t *testing.T) {
 	entries := func(outcomes ...spans.Outcome) (all []spans.Entry) {
 		for i, outcome := range outcomes {
-			e := spans.Entry{Fate: outcome}
+			e := spans.Entry{Outcome: outcome}
 			e.Offset = int64(i)
 			all = append(all, e)
 		}

@@ -64,8 +64,8 @@ func (m *Membership) Poll(req engine.Request) (engine.Fetch, error) {
 		m.Watch.Follow(e)
 		m.followEvent(e)
 	}
-	// Spans are windows that another topic declares. The worker no longer needs those that end by req.Decided.
-	fetch.Spans = m.spans.take(fetch.Events, req.Decided)
+	// Spans are windows that another topic declares. The worker no longer needs those that end by req.CommittedThrough.
+	fetch.Spans = m.spans.take(fetch.Events, req.CommittedThrough)
 	m.ownsPartitions.Store(len(m.startOffsets) > 0)
 	fetch.Marks = m.marks.take()
 	fetch.Unused = m.Topics.Unused()

@@ -19,8 +19,8 @@ import (
 // This file logs what is special about the positions at which newly assigned partitions continue. It decides nothing.
 //
 // A shard is the set of partitions that are aggregated together. Its committed-through time says that all windows which
-// end by then are final. The fields Checkpoint.Closed and Takeover.Closed and the log's closed_through all mean this
-// time. A takeover continues the work of another version of the spec, or continues after the results in a sink. A
+// end by then are final. The log calls that time closed_through.
+// A takeover continues the work of another version of the spec, or continues after the results in a sink. A
 // rollup is a further window size. All times are event times in ns, and stream.None means that there is none.
 
 // logPositions logs the positions of each window size in turn. Plan.Sizes and Position.Sizes have the same order: the
@@ -75,7 +75,7 @@ func (p *Pipeline) logTakeover(plan *planner.Plan, positions []checkpoint.Positi
 	for _, key := range slices.Sorted(maps.Keys(byChanges)) {
 		shards := shardTimes{}
 		for _, pos := range byChanges[key] {
-			shards[plan.Shard(pos.Partition)] = pos.Takeover.Closed
+			shards[plan.Shard(pos.Partition)] = pos.Takeover.CommittedThrough
 		}
 		shard, committedThrough := shards.latest()
 		first := byChanges[key][0]
@@ -106,8 +106,8 @@ func (p *Pipeline) logResumeFromSink(plan *planner.Plan, positions []checkpoint.
 	bySink := map[string]int64{}
 	for _, pos := range p.takenOver(plan, positions) {
 		if len(pos.Takeover.Changed) == 0 {
-			shards[plan.Shard(pos.Partition)] = pos.Takeover.Closed
-			bySink[plan.Sink(pos.Topic)] = pos.Takeover.Closed
+			shards[plan.Shard(pos.Partition)] = pos.Takeover.CommittedThrough
+			bySink[plan.Sink(pos.Topic)] = pos.Takeover.CommittedThrough
 		}
 	}
 	if len(shards) == 0 {
@@ -177,7 +177,7 @@ func (p *Pipeline) warnOfPartialSessions(plan *planner.Plan, positions []checkpo
 	unreadThrough := map[string]int64{} // by shard
 	for _, pos := range positions {
 		if pos.Takeover != nil && pos.Takeover.OtherSessions {
-			at := cluster.Moment(pos.Takeover.Closed)
+			at := cluster.Moment(pos.Takeover.CommittedThrough)
 			// This finding has no subject, so one stands for all partitions.
 			expected = append(expected, finding.Problem(finding.SessionsChanged,
 				"Some sessions were open when the spec changed, and the new version may split them differently. "+
@@ -225,8 +225,8 @@ func (p *Pipeline) logAddedRollup(plan *planner.Plan, positions []checkpoint.Pos
 			continue
 		}
 		shard := plan.Shard(pos.Partition)
-		if latest, ok := committedThrough[shard]; !ok || pos.Checkpoint.Closed > latest {
-			committedThrough[shard] = pos.Checkpoint.Closed
+		if latest, ok := committedThrough[shard]; !ok || pos.Checkpoint.CommittedThrough > latest {
+			committedThrough[shard] = pos.Checkpoint.CommittedThrough
 		}
 	}
 	if len(committedThrough) == 0 {

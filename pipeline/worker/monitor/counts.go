@@ -161,7 +161,7 @@ func (c *spanCounts) add(topic string, e spans.Entry) {
 	id := stream.Partition{Topic: topic, ID: e.Partition}
 	if e.Offset >= c.next[id] {
 		c.next[id] = e.Offset + 1
-		c.records[e.Fate]++
+		c.records[e.Outcome]++
 	}
 }
 

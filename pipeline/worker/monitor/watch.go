@@ -263,7 +263,7 @@ func causeOf(err error) status.Cause {
 		return status.Fenced
 	case errors.Is(err, member.ErrForgotten):
 		return status.Forgotten
-	case errors.Is(err, engine.ErrTorn):
+	case errors.Is(err, engine.ErrSplitShard):
 		return status.Torn
 	case errors.Is(err, member.ErrInDoubt):
 		return status.Doubtful

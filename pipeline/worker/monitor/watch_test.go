@@ -25,7 +25,7 @@ func TestCauses(t *testing.T) {
 	for want, err := range map[status.Cause]error{
 		status.Fenced:    fmt.Errorf("x: %w", kerr.ProducerFenced),
 		status.Forgotten: member.ErrForgotten,
-		status.Torn:      engine.ErrTorn,
+		status.Torn:      engine.ErrSplitShard,
 		status.Doubtful:  member.ErrInDoubt,
 		status.Halted:    stream.Stopf("no"),
 		status.Brokers:   fmt.Errorf("x: %w", kerr.RequestTimedOut),

@@ -227,7 +227,7 @@ func (b *backfiller) compute(ctx context.Context) error {
 		if err := w.Step(); err != nil {
 			return err
 		}
-		r.reporter.reportBlocked(w.Stopped())
+		r.reporter.reportBlocked(w.Holds())
 	}
 	if err := client.CheckOvertaken(); err != nil {
 		return err

@@ -141,7 +141,7 @@ func (w *troubled) wantPaused(p *program.Process, phrases ...string) {
 	w.WantNoLog(p.Log.String(), "group-rejoined")
 	w.WantNoLog(p.Log.String(), "SetOffsets")
 	shards := p.State("p").Worker.Shards
-	if len(shards) != 2 || !shards[0].Stopped.IsPaused() || shards[1].Stopped.Reason != "" {
+	if len(shards) != 2 || !shards[0].Hold.IsPaused() || shards[1].Hold.Reason != "" {
 		w.T.Errorf("the shards are %+v", shards)
 	}
 }

@@ -66,7 +66,7 @@ func (r *reporter) joined() {
 // stepped is called after each step of the worker. What takes time is done only when its status is published, about
 // once a second.
 func (r *reporter) stepped(w *engine.Worker) {
-	r.reportBlocked(w.Stopped())
+	r.reportBlocked(w.Holds())
 	if published := r.watch.Stepped(w, r.counts()); published != nil {
 		r.reportCounts(w)
 		r.reportOpenMisses(published)
@@ -235,7 +235,7 @@ func (r *reporter) reportGrowth(w *engine.Worker) {
 	}
 }
 
-func (r *reporter) reportBlocked(stopped []engine.Stopped) {
+func (r *reporter) reportBlocked(stopped []engine.Hold) {
 	found, changed := r.blocked.Check(stopped)
 	if !changed {
 		return

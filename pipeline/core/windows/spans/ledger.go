@@ -181,7 +181,7 @@ func (l *Ledger) Take(news News, now, committedThrough int64) []*stream.Span {
 		// no span do not concern this ledger, and are not reported.
 		onlyContext := outcome != Counted && d.Stamp <= l.afterTime && committedThrough == stream.None
 		if !onlyContext {
-			l.entries = append(l.entries, Entry{Declared: d, Fate: outcome})
+			l.entries = append(l.entries, Entry{Declared: d, Outcome: outcome})
 		}
 	}
 	if news.Mark != 0 {

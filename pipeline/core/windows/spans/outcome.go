@@ -40,6 +40,5 @@ func (o Outcome) Lost() bool { return o > Repeated }
 // Entry is a record of the topic of spans, with its outcome.
 type Entry struct {
 	Declared
-	// Fate is the outcome. Other programs can reach this field through status.ExplainSpan, so its name stays.
-	Fate Outcome
+	Outcome Outcome
 }

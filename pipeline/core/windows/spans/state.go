@@ -27,9 +27,9 @@ type State struct {
 	// records had been read, and these have to be read again.
 	Settled int64
 	Digest  uint32
-	// Whole is the time from which the pipeline has all records. A span that begins before it is incomplete, and is
+	// CompleteFrom is the time from which the pipeline has all records. A span that begins before it is incomplete, and is
 	// skipped. It is None if no record is lacking.
-	Whole int64
+	CompleteFrom int64
 	// Early describes the records at or after the committed offset that are counted already.
 	Early Early
 	// Front is the offset up to which records were looked at, including those that wait. It is set only under
@@ -79,7 +79,7 @@ func (s State) Encode() string {
 	var b []byte
 	b = binary.AppendVarint(b, s.Settled)
 	b = binary.AppendVarint(b, int64(s.Digest))
-	b = binary.AppendVarint(b, s.Whole)
+	b = binary.AppendVarint(b, s.CompleteFrom)
 	b = binary.AppendVarint(b, s.Front)
 	b = binary.AppendVarint(b, int64(len(s.Early)))
 	for _, r := range s.Early {
@@ -93,7 +93,7 @@ func (s State) Encode() string {
 // all records from skippedThrough on, which is the time up to which the checkpoint skips windows.
 func StateOf(section string, skippedThrough int64) State {
 	if section == "" {
-		return State{Settled: stream.None, Whole: skippedThrough}
+		return State{Settled: stream.None, CompleteFrom: skippedThrough}
 	}
 	rest := []byte(section)
 	// next returns 0 for a number that is missing or damaged. Varint gives a length of 0 or less for these.
@@ -105,7 +105,7 @@ func StateOf(section string, skippedThrough int64) State {
 	var s State
 	s.Settled = next()
 	s.Digest = uint32(next())
-	s.Whole = next()
+	s.CompleteFrom = next()
 	s.Front = next()
 	runs := min(next(), maxRuns)
 	for range runs {

@@ -329,10 +329,10 @@ func (b *broker) noteSkips(t *transaction) {
 		for _, o := range t.offsets {
 			stored, _ := checkpointOf(checkpoint.Committed{Offset: o.At, Metadata: o.Metadata})
 			h := t.group.historyOf(o.Partition, i)
-			if skipped := max(stored.Skipped, min(h.plannedSkip, stored.Closed)); skipped > h.finalThrough {
+			if skipped := max(stored.Skipped, min(h.plannedSkip, stored.CommittedThrough)); skipped > h.finalThrough {
 				b.noteSkip(t.group, size, h, skipped)
 			}
-			finalThrough[h] = stored.Closed
+			finalThrough[h] = stored.CommittedThrough
 		}
 		for h, through := range finalThrough {
 			h.finalThrough = max(h.finalThrough, through)

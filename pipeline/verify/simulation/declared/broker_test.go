@@ -283,7 +283,7 @@ func (s *session) step() error {
 func (s *session) Poll(r engine.Request) (engine.Fetch, error) {
 	f := engine.Fetch{Now: s.now, Generation: s.generation, Events: s.events, Ends: map[stream.Partition]stream.End{}}
 	if s.ledger == nil && s.reader != nil {
-		s.after = r.Decided
+		s.after = r.CommittedThrough
 	}
 	if s.reader != nil && !s.origin.UntilEnd && s.oneIn(2) {
 		f.Spans, _, _ = s.reader.read()

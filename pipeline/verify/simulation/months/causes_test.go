@@ -147,7 +147,7 @@ func (o *operator) noteFaultsOfStart(s *shard, positions []checkpoint.Position) 
 			lastMissed := now
 			for i := range positions {
 				if sizes := positions[i].Sizes(); size < len(sizes) {
-					lastMissed = max(lastMissed, sizes[size].Checkpoint.Closed)
+					lastMissed = max(lastMissed, sizes[size].Checkpoint.CommittedThrough)
 				}
 			}
 			all.noteWithReach(stream.WindowsUncertain, now, lastMissed+o.wanted.maxGap, reach)
@@ -163,7 +163,7 @@ func (o *operator) noteFaultsOfStart(s *shard, positions []checkpoint.Position) 
 func (o *operator) beginsLeadIn(positions []checkpoint.Position, size int) bool {
 	return !o.wanted.revisable && slices.ContainsFunc(positions, func(pos checkpoint.Position) bool {
 		sizes := pos.Sizes()
-		return !pos.Committed && size < len(sizes) && sizes[size].Checkpoint.Skipped > sizes[size].Checkpoint.Closed
+		return !pos.Committed && size < len(sizes) && sizes[size].Checkpoint.Skipped > sizes[size].Checkpoint.CommittedThrough
 	})
 }
 

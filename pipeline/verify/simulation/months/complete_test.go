@@ -104,7 +104,7 @@ func (o *operator) judgeSkips(s *shard, size int, all []checkpoint.Position) err
 	for i := range all {
 		pos := all[i].Sizes()[size]
 		skipped = max(skipped, pos.Incomplete)
-		finalThrough = max(finalThrough, pos.Checkpoint.Closed)
+		finalThrough = max(finalThrough, pos.Checkpoint.CommittedThrough)
 		decides = decides || readsTheLog(pos) || pos.Incomplete != stream.None
 	}
 	if !decides {

@@ -54,7 +54,7 @@ func (v version) causes(next version) (c causes) {
 func (c causes) mayStop() bool { return c&^(otherLimits|newCounters|newRollup|otherTable) != 0 }
 
 // fateEvents has the end of the event that counts each fate, after the name of the sink.
-var fateEvents = map[checkpoint.Fate]string{
+var fateEvents = map[checkpoint.Outcome]string{
 	checkpoint.Continued:  " continued",
 	checkpoint.Recomputed: " computed again",
 	checkpoint.OldLimits:  " with old limits",
@@ -65,7 +65,7 @@ var fateEvents = map[checkpoint.Fate]string{
 // justify returns an error if a position names a cost that has no cause, or that the operator has not agreed to.
 func (o *operator) justify(size int, pos *checkpoint.Position) error {
 	if pos.Takeover != nil {
-		o.count(sinks[size] + fateEvents[pos.Takeover.Fate])
+		o.count(sinks[size] + fateEvents[pos.Takeover.Outcome])
 	}
 	if pos.Partial != 0 {
 		o.count(sinks[size] + " without the past of a partition")
@@ -109,7 +109,7 @@ func (o *operator) justifyFate(pos *checkpoint.Position) error {
 	if pos.Takeover == nil {
 		return nil
 	}
-	fate := pos.Takeover.Fate
+	fate := pos.Takeover.Outcome
 	switch {
 	case fate == checkpoint.Mixed && (!o.has(otherFields|otherRows) || !o.flags.keep):
 		return errors.New("open windows are mixed")
@@ -144,7 +144,7 @@ func (o *operator) justifyBaselines(size int, pos *checkpoint.Position) error {
 func (o *operator) onlySnapshotHadRows(pos *checkpoint.Position) bool {
 	stored, _ := checkpoint.DecodeCheckpoint(pos.Metadata, pos.Offset)
 	isUsable := pos.NoSnapshot == "" || pos.NoSnapshot == checkpoint.NotChecked
-	return isUsable && stored.Snapshot().Filter != 0 && stored.UniqueStart().Offset < o.logs[pos.Partition].start
+	return isUsable && stored.Snapshot().UniqueLabel != 0 && stored.UniqueStart().Offset < o.logs[pos.Partition].start
 }
 
 // justifyLacks returns an error if a result lacks a value although each version has computed it.

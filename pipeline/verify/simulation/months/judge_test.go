@@ -137,14 +137,14 @@ func (s *shard) hear(size int, pos *checkpoint.Position) {
 		n.lacks[name] = max(n.lacks[name], pos.Lacks.Through)
 	}
 	if whyBaselines(pos) != "" {
-		n.baselines = max(n.baselines, pos.Carry.Closed, pos.Checkpoint.Closed)
+		n.baselines = max(n.baselines, pos.Carry.CommittedThrough, pos.Checkpoint.CommittedThrough)
 	}
 	for _, r := range s.between(0, pos.Partial) {
 		if r.gone && r.partition == pos.Partition {
 			r.unread[size] = true
 		}
 	}
-	if t := pos.Takeover; t != nil && t.Fate == checkpoint.Mixed {
+	if t := pos.Takeover; t != nil && t.Outcome == checkpoint.Mixed {
 		n.mixed = max(n.mixed, t.OpenThrough)
 	}
 }

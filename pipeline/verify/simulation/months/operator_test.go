@@ -269,7 +269,7 @@ func (o *operator) read(positions []checkpoint.Position) error {
 				return fmt.Errorf("%s of %v: without a cause (%05b) or the flag (%+v), %w", sinks[size], pos.Partition, o.causes, o.flags, err)
 			}
 			o.judge.shardOf(pos.Partition).hear(size, pos)
-			if pos.Added || pos.NoSnapshot == checkpoint.NotChecked || pos.Takeover != nil && pos.Takeover.Fate == checkpoint.Recomputed {
+			if pos.Added || pos.NoSnapshot == checkpoint.NotChecked || pos.Takeover != nil && pos.Takeover.Outcome == checkpoint.Recomputed {
 				o.unsaved = 0
 			}
 		}
@@ -289,9 +289,9 @@ func (o *operator) countTakeover(month *checkpoint.Position) {
 
 func describe(pos *checkpoint.Position, l *log) string {
 	s := fmt.Sprintf("log %d to %d, offset %d, replay from %d, snapshot %t %q, committed-through %s, skipped to %s, lacks %v, baselines %q",
-		l.start, len(l.records), pos.Offset, pos.Checkpoint.Replay, pos.Snapshot != nil, pos.NoSnapshot, moment(pos.Checkpoint.Closed), moment(pos.Incomplete), pos.Lacks.Results, whyBaselines(pos))
+		l.start, len(l.records), pos.Offset, pos.Checkpoint.Replay, pos.Snapshot != nil, pos.NoSnapshot, moment(pos.Checkpoint.CommittedThrough), moment(pos.Incomplete), pos.Lacks.Results, whyBaselines(pos))
 	if pos.Checkpoint.Sections[checkpoint.SectionUnique] != "" {
-		s += fmt.Sprintf(", unique from %d (in the snapshot %t, forgot %t)", pos.Checkpoint.UniqueStart().Offset, pos.HasFilter(), pos.Forgot)
+		s += fmt.Sprintf(", unique from %d (in the snapshot %t, forgot %t)", pos.Checkpoint.UniqueStart().Offset, pos.HasUniqueState(), pos.Forgot)
 	}
 	ranges, _ := pos.Checkpoint.Warned()
 	for _, r := range ranges {
@@ -301,7 +301,7 @@ func describe(pos *checkpoint.Position, l *log) string {
 		s += ", added"
 	}
 	if t := pos.Takeover; t != nil {
-		s += fmt.Sprintf(", changed %v, fate %d to %s", t.Changed, t.Fate, moment(t.OpenThrough))
+		s += fmt.Sprintf(", changed %v, fate %d to %s", t.Changed, t.Outcome, moment(t.OpenThrough))
 	}
 	return s
 }

@@ -32,9 +32,9 @@ func (o *operator) judgeAddedRollup(s *shard, all []checkpoint.Position) error {
 	doubtful := int64(stream.None)
 	for _, pos := range all {
 		if !o.wanted.daysOnly && pos.Rollups[0].Added {
-			begins = max(begins, pos.Rollups[0].Checkpoint.Closed)
+			begins = max(begins, pos.Rollups[0].Checkpoint.CommittedThrough)
 		}
-		daysThrough = max(daysThrough, pos.Checkpoint.Closed)
+		daysThrough = max(daysThrough, pos.Checkpoint.CommittedThrough)
 		doubtful = max(doubtful, o.doubtful(pos.Partition))
 	}
 	if begins == stream.None {

@@ -120,7 +120,7 @@ func (e *expectation) mayHaveFiltered(r *record) bool {
 
 // noteForgotten notes the removed records that unique cannot remember after a start.
 func (o *operator) noteForgotten(pos *checkpoint.Position) {
-	if !o.features.repeats || pos.Earliest().HasFilter() {
+	if !o.features.repeats || pos.Earliest().HasUniqueState() {
 		return
 	}
 	if checkpoint.HasForgotten(pos) {

@@ -75,7 +75,7 @@ func Positions(w io.Writer, positions []checkpoint.Position) {
 		for size, pos := range positions[i].Sizes() {
 			fmt.Fprintf(w, indent+"position %v in size %d: offset %d, replay from %d, snapshot %t, committed-through %s, skipped-through %s, incomplete through %s\n",
 				pos.Partition, size, pos.Offset, pos.Checkpoint.Replay, pos.Snapshot != nil,
-				moment(pos.Checkpoint.Closed), moment(pos.Checkpoint.Skipped), moment(pos.Incomplete))
+				moment(pos.Checkpoint.CommittedThrough), moment(pos.Checkpoint.Skipped), moment(pos.Incomplete))
 			ranges, _ := pos.Checkpoint.Warned()
 			for _, r := range ranges {
 				fmt.Fprintf(w, indent+"  warning %v from %s to %d\n", r.Warning, moment(r.From), r.To)
