@@ -7,7 +7,7 @@ var tagBeforeValue = regexp.MustCompile(`[\s\[,]![ \t]+$`)
 
 // DroppedNegations finds the expressions that are written like "where: ! done" in YAML, which means "where: done". They
 // are not errors, because earlier releases ran such specs. It is meant for aggrun's own commands, and may change.
-func DroppedNegations(p Pipeline) (found Errors) {
+func (p Pipeline) DroppedNegations() (found Errors) {
 	if p.origins == nil {
 		return nil
 	}

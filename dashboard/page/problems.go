@@ -36,7 +36,7 @@ func (p problem) Named() []string {
 func (p problem) Unnamed() int { return len(p.Sharing) - len(p.Named()) }
 
 // Shown returns the examples that are always shown.
-func (p problem) Shown() []problems.Example { return problems.OnePerCause(p.Problem) }
+func (p problem) Shown() []problems.Example { return p.Problem.OnePerCause() }
 
 // Grade chooses the mark and the colour of the problem.
 func (p problem) Grade() dashboard.Grade { return gradeOf(p.Severity) }
@@ -90,10 +90,10 @@ func worstProblems(pipelines []*standing, now time.Time) (worst []problem, other
 
 // withProblem adds the problem of a pipeline to a list, or merges it into the one that has the same cause.
 func withProblem(all []problem, p problem) []problem {
-	cause := problems.CauseOf(p.Problem)
+	cause := p.Problem.Cause()
 	i := -1
 	if cause != "" {
-		i = slices.IndexFunc(all, func(other problem) bool { return problems.CauseOf(other.Problem) == cause })
+		i = slices.IndexFunc(all, func(other problem) bool { return other.Problem.Cause() == cause })
 	}
 	if i < 0 {
 		return append(all, p)

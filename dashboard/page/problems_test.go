@@ -78,7 +78,7 @@ func TestPageOfTenThousandTopicsIsSmall(t *testing.T) {
 
 // The problem, the account of losses and the events all know about late records.
 func TestLossIsExplainedOnce(t *testing.T) {
-	late := finding.Inspecting(finding.Problem(finding.LateRecords, "They were late.").Do("Look at the results."), "aggrun audit --to 2")
+	late := finding.Problem(finding.LateRecords, "They were late.").Do("Look at the results.").Inspecting("aggrun audit --to 2")
 	s := reading("p", 1, 1)
 	s.Losses = []status.Loss{{Records: 9, What: "late records", Code: late.Code, Advice: late.Action, Command: late.Command, Last: now}}
 	s.Events = []status.Event{{Time: now, Times: 1, Code: late.Code, Title: "Late", Detail: late.Text()}}

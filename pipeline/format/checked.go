@@ -97,7 +97,7 @@ func (d *checkingDecoder) markRows(b *stream.Batch, first, n int) {
 	}
 	for i := range d.unreadable {
 		for row := first; row < first+n; row++ {
-			stream.SetMistyped(b, &d.unreadable[i], row)
+			b.SetMistyped(&d.unreadable[i], row)
 		}
 	}
 }
@@ -110,7 +110,7 @@ func (d *checkingDecoder) retry(b *stream.Batch, row int, decode func(*attempt) 
 	for i := range d.singles {
 		single := &d.singles[i]
 		if decode(&single.attempt) != nil {
-			stream.SetMistyped(b, &single.Column, row)
+			b.SetMistyped(&single.Column, row)
 		}
 		b.Times[row] = stamp
 	}

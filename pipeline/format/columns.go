@@ -136,7 +136,7 @@ func (n *Type) rounds() bool {
 func (n *Type) isFloat() bool { return n.Kind == KindFloat }
 
 // HasFloat reports whether the values at a path can be floats of 32 bits.
-func HasFloat(s *Schema, path string) bool {
+func (s *Schema) HasFloat(path string) bool {
 	at, err := s.locate(path)
 	if err != nil {
 		return false

@@ -166,7 +166,7 @@ type Request struct {
 const QuotedPrefix = stream.Outer
 
 // WithoutCount removes stream.CountField from the new fields of a row. It returns nil if no other is left.
-func WithoutCount(news NewFields) (others NewFields) {
+func (news NewFields) WithoutCount() (others NewFields) {
 	for _, path := range news {
 		if path != stream.CountField && path != QuotedPrefix+stream.CountField {
 			others = append(others, path)

@@ -11,7 +11,7 @@ import (
 // call the schema. listed has the fields that a spec names, which must be numbers if the schema has them.
 func Project(schema *Schema, name string, columns []stream.Column, listed []string) (d Decoder, reason string) {
 	for _, path := range listed {
-		if reason := WhyNoNumber(schema, name, path); reason != "" {
+		if reason := schema.WhyNoNumber(name, path); reason != "" {
 			return nil, reason
 		}
 	}
@@ -23,7 +23,7 @@ func Project(schema *Schema, name string, columns []stream.Column, listed []stri
 }
 
 // WhyNoNumber returns why a field that a spec lists makes the records of a schema unusable, or "" if it does not.
-func WhyNoNumber(schema *Schema, name, path string) string {
+func (schema *Schema) WhyNoNumber(name, path string) string {
 	column := path
 	array, e := stream.CutElements(path)
 	if e != stream.NoElements {

@@ -96,7 +96,7 @@ func entryOf(window *spec.Window, sink string, a warned.Affected) outlook.Entry 
 	zone := cmp.Or(window.Timezone, time.UTC)
 	e := outlook.Entry{
 		Code:     a.Warning.String(),
-		Cause:    stream.CauseOf(a.Warning),
+		Cause:    a.Warning.Cause(),
 		Size:     window.Length(),
 		To:       time.Unix(0, a.To).In(zone),
 		Zone:     zone.String(),

@@ -13,7 +13,7 @@ import (
 
 // AddWarnedWindows adds the results with warnings of a commit that has succeeded to p.WarnedWindows. It is meant for
 // aggrun's own workers.
-func AddWarnedWindows(p *Pipeline, c *engine.Commit, plan *planner.Plan) {
+func (p *Pipeline) AddWarnedWindows(c *engine.Commit, plan *planner.Plan) {
 	if len(c.Results) == 0 {
 		return
 	}

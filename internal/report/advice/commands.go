@@ -18,7 +18,7 @@ type Commands struct {
 }
 
 // ForTopics returns commands whose backfills and audits cover only the sinks of some source topics, or all without any.
-func ForTopics(c Commands, topics []string) Commands {
+func (c Commands) ForTopics(topics []string) Commands {
 	c.topics = topics
 	return c
 }

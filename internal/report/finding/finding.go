@@ -73,7 +73,7 @@ func New(code Code, format string, args ...any) Finding {
 // FromError returns a finding with the place and the message of an error in a spec.
 func FromError(code Code, e spec.Error) Finding {
 	f := Finding{Code: code, Severity: code.Severity(), Pos: e.Pos, Path: e.Path, Message: e.Msg, Key: e.Msg}
-	return QuotingError(f.Advising(e.Advice()), e)
+	return f.Advising(e.Advice()).QuotingError(e)
 }
 
 // At returns f as a finding of the pipeline p, at a path below it such as "sink.topic".

@@ -17,15 +17,15 @@ type quote struct{ text, instead string }
 
 // Quoting returns f with a mark on a part of its message that shows something from a record. instead takes its place in
 // WithoutQuotes, and should give the field or the record's position.
-func Quoting(f Finding, text, instead string) Finding {
+func (f Finding) Quoting(text, instead string) Finding {
 	f.quotes = append(slices.Clone(f.quotes), quote{text, instead})
 	return f
 }
 
 // QuotingError is Quoting for a finding that has the message of an error, if that may show a value.
-func QuotingError(f Finding, e spec.Error) Finding {
+func (f Finding) QuotingError(e spec.Error) Finding {
 	if m := e.Mistake(); m.Kind == mistake.QuotedValue {
-		return Quoting(f, e.Msg, m.Subject)
+		return f.Quoting(e.Msg, m.Subject)
 	}
 	return f
 }
@@ -34,17 +34,17 @@ func QuotingError(f Finding, e spec.Error) Finding {
 var faultyField = regexp.MustCompile(`^(?:object \d+ of the record: )?((?:derived )?field \S+): `)
 
 // QuotingReason is Quoting for the reason why a record cannot be used, which may show any part of that record.
-func QuotingReason(f Finding, reason string) Finding {
+func (f Finding) QuotingReason(reason string) Finding {
 	instead := "the record cannot be used"
 	if m := faultyField.FindStringSubmatch(reason); m != nil {
 		instead = "the fault is in " + m[1]
 	}
-	return Quoting(f, reason, instead+" (`--format text` shows why)")
+	return f.Quoting(reason, instead+" (`--format text` shows why)")
 }
 
 // WithoutQuotes returns f with a message that shows nothing from a record. If a marked part has been reworded since, and
 // cannot be found, only the headline is left.
-func WithoutQuotes(f Finding) Finding {
+func (f Finding) WithoutQuotes() Finding {
 	for _, q := range f.quotes {
 		if !strings.Contains(f.Message, q.text) {
 			f.Message = f.Headline() + "."

@@ -46,7 +46,7 @@ func (b *Board) AbandonTopic(code finding.Code, topic string) {
 }
 
 // Supersede ends the observed findings with some codes that have the same subject as f, because f explains them better.
-func Supersede(b *Board, f finding.Finding, codes ...finding.Code) {
+func (b *Board) Supersede(f finding.Finding, codes ...finding.Code) {
 	b.abandonSome(func(e *entry) bool { return slices.Contains(codes, e.code) && e.mode == observed },
 		func(s subject) bool { return s == subjectOf(f) })
 }
@@ -141,12 +141,12 @@ func (b *Board) Flush() {
 func (b *Board) Active() []Problem { return b.list(nil, raised, observed) }
 
 // ActiveExcept is like Board.Active, but leaves out the problems of which all examples are hidden.
-func ActiveExcept(b *Board, hidden func(finding.Finding) bool) []Problem {
+func (b *Board) ActiveExcept(hidden func(finding.Finding) bool) []Problem {
 	return b.list(hidden, raised, observed)
 }
 
 // Has reports whether an active problem has an example that matches.
-func Has(b *Board, matches func(finding.Finding) bool) bool {
+func (b *Board) Has(matches func(finding.Finding) bool) bool {
 	b.mu.Lock()
 	defer b.unlock()
 	return slices.ContainsFunc(b.entries, func(e *entry) bool {

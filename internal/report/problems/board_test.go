@@ -101,11 +101,11 @@ func TestAChangedCommandIsLoggedAgain(t *testing.T) {
 
 func TestACommandThatOnlyLooksIsNoRepair(t *testing.T) {
 	withBoard(t, func(b testBoard) {
-		b.Observe(finding.Inspecting(late(1).Do("Run this."), "audit 1"))
+		b.Observe(late(1).Do("Run this.").Inspecting("audit 1"))
 		b.expect(1, "advice=\"Run this: `audit 1`\" help=\"aggrun help late-records\"")
-		b.Observe(finding.Inspecting(late(2).Do("Run this."), "audit 2"), late(3).On("b").Do("Repair it.").RunForAll("backfill"))
+		b.Observe(late(2).Do("Run this.").Inspecting("audit 2"), late(3).On("b").Do("Repair it.").RunForAll("backfill"))
 		b.expect(1, "repair=backfill")
-		b.Observe(finding.Inspecting(late(4).Do("Run this."), "audit 4"))
+		b.Observe(late(4).Do("Run this.").Inspecting("audit 4"))
 		b.wait(2 * newsEvery)
 		b.expect(1)
 		if examples := b.Active()[0].Examples; examples[0].Command != "audit 4" || examples[1].Command != "backfill" {

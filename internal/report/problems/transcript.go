@@ -47,7 +47,7 @@ func (t *Transcript) Describe(pipeline, where string, p Problem, others ...Examp
 	if p.Count > 1 {
 		label += " (" + p.cases() + ")"
 	}
-	cause := CauseOf(p)
+	cause := p.Cause()
 	if len(p.Examples) == 1 {
 		cause = cmp.Or(cause, p.First().Text())
 	}
@@ -60,7 +60,7 @@ func (t *Transcript) Describe(pipeline, where string, p Problem, others ...Examp
 
 	lines := []string{label + ": " + words.Line(cmp.Or(p.First().Message, p.Title))}
 	lines = append(lines, t.firstStep(pipeline, p)...)
-	distinct := OnePerCause(p)
+	distinct := p.OnePerCause()
 	for _, e := range slices.Concat(distinct, others) {
 		more := t.step(owner{pipeline, p.Code}, e)
 		isNews := e.Message != p.First().Message && (more != nil || slices.Contains(distinct, e))

@@ -52,7 +52,7 @@ func New(client *kgo.Client, cfg Config) *Client {
 		client: client, admin: kadm.NewClient(client), retry: cfg.Retry, limit: cfg.Limit,
 		listing: make(chan struct{}, 1),
 	}
-	c.options = append(slices.Clip(cfg.Options), WatchQuota(c))
+	c.options = append(slices.Clip(cfg.Options), c.WatchQuota())
 	c.ends = newEnds(c)
 	return c
 }

@@ -86,7 +86,7 @@ func (l Logs) sample(ranges map[stream.Partition]checkpoint.Range, eventTimes fu
 
 // DecodeEach calls use with the offset and the batch of each record in some ranges, which it consumes. It goes on for as
 // long as it makes progress. It gives up on a partition that cannot be read, or whose record is not decoded within limit.
-func DecodeEach(s Sampler, unread Ranges, limit time.Duration, use func(offset int64, b stream.Batch)) {
+func (s Sampler) DecodeEach(unread Ranges, limit time.Duration, use func(offset int64, b stream.Batch)) {
 	decoder := sync.OnceValue(s.decoder)
 	for advanced := true; advanced; {
 		advanced = false

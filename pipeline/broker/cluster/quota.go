@@ -47,10 +47,10 @@ func (p *readPauses) OnBrokerThrottle(_ kgo.BrokerMetadata, pause time.Duration,
 }
 
 // WatchQuota returns the option with which a consumer that c has not made counts for ReadsThrottled too.
-func WatchQuota(c *Client) kgo.Opt { return kgo.WithHooks(&c.pauses) }
+func (c *Client) WatchQuota() kgo.Opt { return kgo.WithHooks(&c.pauses) }
 
 // ReadsThrottled reports whether a quota has recently been holding the consumers back.
-func ReadsThrottled(c *Client) bool {
+func (c *Client) ReadsThrottled() bool {
 	c.pauses.mu.Lock()
 	defer c.pauses.mu.Unlock()
 	return time.Since(c.pauses.lastLongEnds) < throttleMemory

@@ -100,7 +100,7 @@ func (s *Schemas) TrialOf(plan *planner.Plan, log *slog.Logger) *records.Serde {
 }
 
 // EncodingTrial is Trial for a serde that can encode too. It registers the schemas of sinks in a stand-in for their registry.
-func EncodingTrial(s *Schemas, standIn *registry.Client, log *slog.Logger) *records.Serde {
+func (s *Schemas) EncodingTrial(standIn *registry.Client, log *slog.Logger) *records.Serde {
 	return s.trial(s.plan, standIn, log)
 }
 

@@ -68,7 +68,7 @@ func (c *Client) StableBounds(ctx context.Context, sinks []string, limit time.Du
 func NamePartitions(ids []stream.Partition) string {
 	names := make([]string, len(ids))
 	for i, id := range ids {
-		names[i] = stream.ShardName(id)
+		names[i] = id.ShardName()
 	}
 	return words.List(names, 8)
 }

@@ -107,12 +107,12 @@ func IsBlank(plan *planner.Plan, f Field) bool {
 }
 
 // operationOf returns the index of the operation whose result has a name, or -1. isArray is as in
-// planner.ResultOperation.
+// Plan.ResultOperation.
 func operationOf(plan *planner.Plan, name string) (index int, isArray bool) {
 	if slices.ContainsFunc(plan.Spec.Aggregates, func(a spec.Named) bool { return a.Name == name }) {
 		return -1, false
 	}
-	operation, isArray := planner.ResultOperation(plan, name)
+	operation, isArray := plan.ResultOperation(name)
 	return slices.Index(plan.Spec.Operations, operation), isArray
 }
 

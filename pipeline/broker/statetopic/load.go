@@ -57,7 +57,7 @@ func (l loader) read(a *state.Assembler, from, to int64) (next int64, err error)
 		return next, cmp.Or(err, failed[l.Name])
 	case len(unread) == 0:
 		return to, nil
-	case next == from && cluster.ReadsThrottled(l.Cluster):
+	case next == from && l.Cluster.ReadsThrottled():
 		return next, fmt.Errorf("cannot read the state topic %s: the brokers hold its records back, because they exceed a quota. %s",
 			l.Name, cluster.QuotaRemedy)
 	case next == from:

@@ -93,7 +93,7 @@ func (c chains) whyUnsafe(plan *planner.Plan) string {
 	if isKnown {
 		return reason
 	}
-	if names := planner.UnsafeToRepair(plan); len(names) > 0 {
+	if names := plan.UnsafeToRepair(); len(names) > 0 {
 		reason = "Pipeline " + plan.Spec.Name + " has " + words.List(names, 5) + ", which " + words.Choose(len(names), "is", "are") +
 			" not known to be safe to compute again. Some results depend on records outside their windows, which may have " +
 			"expired. Others can be spoilt if a late record arrives, or a lookup table is edited, after this audit."

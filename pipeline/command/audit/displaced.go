@@ -26,7 +26,7 @@ func (s *size) assessLeftover(r *stream.Result, count int64, verdict auditapi.Ve
 		s.assessLowerCount(r)
 		return
 	}
-	id := stream.IDOf(r)
+	id := r.ID()
 	s.displaced[id] = append(s.displaced[id], &extraResult{Result: r, unfound: count})
 }
 
@@ -36,7 +36,7 @@ func (s *size) assessDisplaced(ctx context.Context) error {
 		return nil
 	}
 	err := s.dry.Repeat(ctx, nil, func(computed *stream.Result) {
-		for _, extra := range s.displaced[stream.IDOf(computed)] {
+		for _, extra := range s.displaced[computed.ID()] {
 			if cluster.SharesShard(computed.Shard, extra.Shard) {
 				extra.unfound -= computed.Count
 			}

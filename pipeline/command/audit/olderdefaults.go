@@ -40,12 +40,12 @@ func (s *size) dependsOnSmallSamples() bool {
 
 // takesNumericStrings reports whether the plan can count strings that earlier releases left out.
 func (s *size) takesNumericStrings() bool {
-	return slices.ContainsFunc(s.plan.Sources, func(source *planner.Source) bool { return planner.TakesQuoted(s.plan, source) })
+	return slices.ContainsFunc(s.plan.Sources, func(source *planner.Source) bool { return s.plan.TakesQuoted(source) })
 }
 
 // mayBeOfOneValue reports whether a field or an element of a result is a stdev that an earlier release gave for one value.
 func (s *size) mayBeOfOneValue(path string) bool {
 	field, _, _ := strings.Cut(path, "[")
-	operation, _ := planner.ResultOperation(s.plan, field)
+	operation, _ := s.plan.ResultOperation(field)
 	return operation == "stdev" && s.plan.Spec.HasDefaultMinSample()
 }

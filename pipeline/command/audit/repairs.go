@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
-	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
@@ -194,7 +193,7 @@ func (a *audit) sizesWritten(pipeline string, period engine.Gap) (sizes []*plann
 // listBackfill adds a backfill to the summary, or else the reasons why there is none.
 func (a *audit) listBackfill(plan *planner.Plan, r repair) {
 	topics := a.topicsOf(plan, r)
-	commands := advice.ForTopics(a.Commands(plan), topics)
+	commands := a.Commands(plan).ForTopics(topics)
 	from := flagValue(plan, r.period.From)
 	to := flagValue(plan, r.period.To)
 	var reasons []string
@@ -244,7 +243,7 @@ func (a *audit) listBackfill(plan *planner.Plan, r repair) {
 // topicsOf returns the values of --topic for a repair. It returns nil if the pipeline is known to have no other sinks.
 func (a *audit) topicsOf(plan *planner.Plan, r repair) (topics []string) {
 	hasSeenAll := len(a.Topics) == 0 && len(r.sinks[0].computed) > 0
-	if !planner.HasSeveralSinks(plan) || hasSeenAll && len(r.sinks) == len(a.backfills[plan.Spec.Name]) {
+	if !plan.HasSeveralSinks() || hasSeenAll && len(r.sinks) == len(a.backfills[plan.Spec.Name]) {
 		return nil
 	}
 	for _, needed := range r.sinks {

@@ -20,7 +20,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/pipeline/broker/resultvalues"
 	"github.com/aggrun/aggrun/pipeline/command/published"
-	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/core/decision"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
@@ -42,7 +41,7 @@ func describe(plan *planner.Plan) *auditapi.Size {
 		Sinks:      []*auditapi.Sink{},
 		Warnings:   map[string]int64{},
 		Rejected:   map[string]int64{},
-		SpecDigest: fmt.Sprintf("%08x", checkpoint.ResultVersion(plan.Fingerprint, plan.Spec.Sink)),
+		SpecDigest: fmt.Sprintf("%08x", plan.Fingerprint.ResultVersion(plan.Spec.Sink)),
 		Tables:     map[string]string{},
 		Offsets:    []auditapi.Offsets{},
 	}
@@ -257,7 +256,7 @@ func (s *size) describeUnseenWarnings(ctx context.Context) error {
 		}
 		if isListed := s.report.Rejected[warning.String()] > 0; unseen != (engine.Gap{}) && !isListed {
 			s.require(finding.Code(warning.String()), "Results may be missing between "+flagValue(s.plan, unseen.From)+" and "+
-				flagValue(s.plan, unseen.To)+" in windows that have none to carry a warning, because "+stream.CauseOf(warning)+".")
+				flagValue(s.plan, unseen.To)+" in windows that have none to carry a warning, because "+warning.Cause()+".")
 		}
 	}
 	return err

@@ -84,7 +84,7 @@ func (s *size) findWrongInputs(ctx context.Context) error {
 		}
 		inputs := &s.sinks[name].inputs
 		source := sync.OnceValue(func() string { return s.sourceOf(link) })
-		hasNoSource := func() bool { return planner.HasSeveralSinks(link.Writer) && source() == "" }
+		hasNoSource := func() bool { return link.Writer.HasSeveralSinks() && source() == "" }
 		var times, lost []warned.Range
 		for _, window := range slices.AppendSeq(revised, maps.Keys(earlier.wrongWindows)) {
 			counted := timesOfInput(link, window)
@@ -124,14 +124,14 @@ func timesOfInput(link stages.Link, window engine.Gap) warned.Range {
 
 // mayCountAtEnd reports whether the event time of an input may be the very end of its window.
 func mayCountAtEnd(link stages.Link) bool {
-	return stages.HasTimeField(link.Reader, link.Topic) && !holdsWindowStart(planner.SourceSpec(link.Reader, link.Topic).Time.Field, link.Writer)
+	return stages.HasTimeField(link.Reader, link.Topic) && !holdsWindowStart(link.Reader.SourceSpec(link.Topic).Time.Field, link.Writer)
 }
 
 // holdsWindowStart reports whether a field of a pipeline's results is exactly the start of their window.
 func holdsWindowStart(field string, writer *planner.Plan) bool {
 	for i, a := range writer.Aggregates {
 		if writer.Spec.Aggregates[i].Name == field {
-			return planner.SoleFunction(a) == "window_start"
+			return a.SoleFunction() == "window_start"
 		}
 	}
 	return field == stream.StartField && writer.Spec.Sink.Timestamps

@@ -16,7 +16,7 @@ import (
 // noteValues forgets the absent fields that a batch of the input has a value for, and those that it has no column for.
 func (a *account) noteValues(b *stream.Batch) {
 	a.absent = slices.DeleteFunc(a.absent, func(f planner.ReadField) bool {
-		column := planner.ColumnOf(f, a.columns)
+		column := f.ColumnOf(a.columns)
 		for row := range b.Offsets {
 			if column == nil || planner.HasValue(b, column, row) {
 				return true
@@ -30,7 +30,7 @@ func (a *account) noteValues(b *stream.Batch) {
 func (a *account) constants(plan *planner.Plan, topic string) (found []finding.Finding) {
 	source, _ := plan.SourceOf(topic)
 	for i := 0; i < len(a.absent) && a.latest != stream.None; i++ {
-		found = append(found, planner.ConstantWarning(plan, source, a.absent[i])...)
+		found = append(found, plan.ConstantWarning(source, a.absent[i])...)
 	}
 	return found
 }
@@ -39,7 +39,7 @@ func (a *account) constants(plan *planner.Plan, topic string) (found []finding.F
 func (r *run) cutArrays(s *localrun.Stage) []finding.Finding {
 	plan := s.Plan
 	source, _ := s.Plan.SourceOf(r.Topic)
-	if s.Topics[r.Topic] == 0 || !planner.HasRanges(plan, source) {
+	if s.Topics[r.Topic] == 0 || !plan.HasRanges(source) {
 		return nil
 	}
 	within := s.Plan.Spec.Sources[source].Within
@@ -53,9 +53,9 @@ func (r *run) cutArrays(s *localrun.Stage) []finding.Finding {
 	for _, line := range r.firstLines {
 		leaves = append(leaves, codec.JSONLeaves(line, within)...)
 	}
-	cuts := planner.CutArrays(plan, source, r.Topic, schema, leaves)
+	cuts := plan.CutArrays(source, r.Topic, schema, leaves)
 	if len(cuts) == 0 {
 		return nil
 	}
-	return []finding.Finding{planner.CutNote(plan, source, cuts)}
+	return []finding.Finding{plan.CutNote(source, cuts)}
 }

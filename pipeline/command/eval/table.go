@@ -117,12 +117,12 @@ func (r *run) tableOptions(plans []*planner.Plan) csvrecords.Options {
 			name(field, csvrecords.Number)
 		}
 		if len(source.Fields)+len(source.ExcludeFields) == 0 { // A column under another spelling could escape these.
-			inMissing = append(inMissing, planner.NamedInMissing(p, i)...)
+			inMissing = append(inMissing, p.NamedInMissing(i)...)
 		}
-		arrays := planner.ListedArrays(p, i)
+		arrays := p.ListedArrays(i)
 		for _, f := range arrays { // Their cells are JSON arrays.
-			name(stream.ArrayOf(f), csvrecords.Number)
-			r.arrays = append(r.arrays, stream.ArrayOf(f))
+			name(f.ArrayPath(), csvrecords.Number)
+			r.arrays = append(r.arrays, f.ArrayPath())
 		}
 		hasGlobs := len(source.Fields) == 0 || len(p.Listed(i))+len(arrays) < len(source.Fields)
 		o.Others = o.Others || len(p.Spec.Operations) > 0 && hasGlobs

@@ -30,7 +30,7 @@ func (r *run) warnOfYears(s *localrun.Stage, values [][]byte) {
 	i, _ := s.Plan.SourceOf(r.Topic)
 	source := s.Plan.Sources[i]
 	mayReadSyslog := source.Stamps != planner.Absent && slices.ContainsFunc(values, hasYearlessTime)
-	if !mayReadSyslog && !planner.TimeLacksYear(source) {
+	if !mayReadSyslog && !source.TimeLacksYear() {
 		return
 	}
 	r.Note(spec.Error{Msg: fmt.Sprintf("warning: %s: The input has times without a year. A worker takes the year from the "+

@@ -86,7 +86,7 @@ func (b *batch) eachValue(row int, use func(name string, value stream.GroupValue
 
 // nameOf returns the column of a field of operations. That of an array ends in [:] or [*], as in the spec.
 func (b *batch) nameOf(f stream.Field) string {
-	array := stream.ArrayOf(f)
+	array := f.ArrayPath()
 	return b.source.ShownName(array) + f.Path[len(array):]
 }
 

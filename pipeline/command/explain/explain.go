@@ -163,7 +163,7 @@ func (e *Explainer) survey(ctx context.Context) error {
 		e.results = append(e.results, cloneResult(c))
 	}
 	err := e.run.Compute(ctx, backfill.DryHooks{
-		Begin: func(w *engine.Worker) { engine.SetWitness(w, surveyor{e}) },
+		Begin: func(w *engine.Worker) { w.SetWitness(surveyor{e}) },
 		Results: func(all []backfill.Computed) error {
 			for _, c := range all {
 				keep(c)

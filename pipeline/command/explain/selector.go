@@ -46,7 +46,7 @@ func newSelector(plan *planner.Plan, written []string) (*selector, error) {
 		seen = append(seen, name)
 
 		part, entry := findPart(plan, name)
-		choosesSink := name == topicName && planner.HasSeveralSinks(plan)
+		choosesSink := name == topicName && plan.HasSeveralSinks()
 		if part < 0 && !choosesSink {
 			return nil, unknownName(plan, name)
 		}
@@ -83,7 +83,7 @@ func isOfSpan(plan *planner.Plan, part int) bool {
 
 func unknownName(plan *planner.Plan, name string) error {
 	known := slices.Clone(plan.Spec.Keys())
-	if planner.HasSeveralSinks(plan) && !slices.Contains(known, topicName) {
+	if plan.HasSeveralSinks() && !slices.Contains(known, topicName) {
 		known = append(known, topicName)
 	}
 	if len(known) == 0 {

@@ -23,7 +23,7 @@ func (d *deployed) differsIn(v *version) []string { return d.differsFrom(d.inIts
 func (d *deployed) differsFrom(p spec.Pipeline) []string {
 	fingerprint := checkpoint.FingerprintOf(p)
 	ofUpgrade := []string{checkpoint.OtherRelease}
-	if checkpoint.RaisesDefaultGroups(d.fingerprint, fingerprint) && !specfields.SetsMaxGroups(p) {
+	if d.fingerprint.RaisesDefaultGroups(fingerprint) && !specfields.SetsMaxGroups(p) {
 		ofUpgrade = append(ofUpgrade, specfields.HashMaxGroups)
 	}
 	return without(fingerprint.Changed(d.fingerprint), ofUpgrade)

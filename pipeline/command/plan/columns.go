@@ -48,7 +48,7 @@ func (v *version) naming() stream.Naming { return v.Plan.Naming }
 
 // columnsOf lists the fields of an output.
 func columnsOf(out stream.Output) (all []column) {
-	for _, f := range stream.FieldsOf(out) {
+	for _, f := range out.ResultFields() {
 		all = append(all, column{name: f.Name, op: f.Operation, field: f.Of, source: f.Source})
 	}
 	return all
@@ -75,7 +75,7 @@ func (v *version) output(topics []*topic, other *version) (stream.Output, []colu
 	for i, c := range columns {
 		if slices.Contains(globs[c.source], c.field.Path) {
 			columns[i].asPath = c.name
-			columns[i].name = planner.ResultGlob(v.Plan, c.op, c.field.Name)
+			columns[i].name = v.Plan.ResultGlob(c.op, c.field.Name)
 		}
 	}
 	if first != nil {
@@ -123,7 +123,7 @@ func (v *version) addWithoutSchema(to *planner.Layout, t *topic, other *version)
 		arrays, more := v.unlisted(t, other, e)
 		patterns = append(patterns, more...)
 		for _, array := range arrays {
-			fields = append(fields, planner.JoiningArrays(v.Plan, t.source, array)...)
+			fields = append(fields, v.Plan.JoiningArrays(t.source, array)...)
 		}
 	}
 	for _, f := range slices.Concat(fields, patterns) {
@@ -141,17 +141,17 @@ func (v *version) unlisted(t *topic, other *version, e stream.Elementwise) (path
 	plan := v.Plan
 	var globs []string
 	switch source, isShared := other.sourceOf(t); {
-	case e != stream.NoElements && !planner.HasArrays(plan.Sources[t.source]):
+	case e != stream.NoElements && !plan.Sources[t.source].HasArrays():
 	case len(t.values) > 0:
 		paths = numbersIn(t.values, v.Spec.Sources[t.source], e)
 	case isShared:
-		paths, globs = planner.Mentioned(plan, t.source, other.Plan, source, e)
+		paths, globs = plan.Mentioned(t.source, other.Plan, source, e)
 	default:
-		paths, globs = planner.Mentioned(plan, t.source, plan, t.source, e)
+		paths, globs = plan.Mentioned(t.source, plan, t.source, e)
 	}
 	for _, glob := range globs {
 		patterns = append(patterns, stream.OfElements(stream.Field{Path: glob, Name: strings.TrimPrefix(glob, stream.Outer)}, e))
 	}
-	isLeftOut := func(path string) bool { return !planner.TakesUnlisted(plan, t.source, path, e) }
+	isLeftOut := func(path string) bool { return !plan.TakesUnlisted(t.source, path, e) }
 	return slices.DeleteFunc(without(paths, nil), isLeftOut), patterns
 }

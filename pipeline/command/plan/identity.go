@@ -71,7 +71,7 @@ func (c *change) nextFingerprint() checkpoint.Fingerprint {
 
 // checkShards says offline what startup says of the commits online.
 func (c *change) checkShards() {
-	err := checkpoint.MayTakeOver(c.base.Fingerprint, c.nextFingerprint())
+	err := c.base.Fingerprint.MayTakeOver(c.nextFingerprint())
 	if err == nil {
 		return
 	}

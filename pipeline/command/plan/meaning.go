@@ -105,7 +105,7 @@ func (v *version) inSource(s *planner.Source, tree *expression.Tree) meaning {
 
 // inside returns what a name of a source stands for.
 func (v *version) inside(s *planner.Source, name string) meaning {
-	if tree := planner.Derivation(s, name); tree != nil {
+	if tree := s.Derivation(name); tree != nil {
 		return v.inSource(s, tree)
 	}
 	return literal(name)
@@ -133,7 +133,7 @@ func (v *version) outside(name string) meaning {
 	if len(all) == 0 {
 		return literal(name)
 	}
-	isDerived := slices.ContainsFunc(sources, func(s *planner.Source) bool { return planner.Derivation(s, name) != nil })
+	isDerived := slices.ContainsFunc(sources, func(s *planner.Source) bool { return s.Derivation(name) != nil })
 	hasGap := isDerived && len(all) < len(sources)
 	slices.SortFunc(all, byDigest)
 	all = slices.CompactFunc(all, func(a, b meaning) bool { return a.digest == b.digest })
@@ -187,7 +187,7 @@ func (v *version) definition(c column) (path string, m meaning) {
 	p := v.Spec
 	if c.op != "" {
 		s := v.Plan.Sources[c.source]
-		if planner.Derivation(s, c.field.Path) != nil {
+		if s.Derivation(c.field.Path) != nil {
 			return s.Spec.Path + ".derive." + c.field.Path, v.inside(s, c.field.Path)
 		}
 		if c.field.Elements != stream.NoElements {
@@ -205,7 +205,7 @@ func (v *version) definition(c column) (path string, m meaning) {
 	if i < 0 {
 		return "group_by", v.outside(c.name)
 	}
-	tree, written := planner.FormulaOf(v.Plan.Aggregates[i])
+	tree, written := v.Plan.Aggregates[i].Formula()
 	calls := map[string]meaning{}
 	for _, call := range written {
 		calls[call.Key] = v.callMeaning(call)
@@ -215,9 +215,9 @@ func (v *version) definition(c column) (path string, m meaning) {
 
 // arrayDefinition is definition for a field with [:] or [*], whose results keep their names if an element is excluded.
 func arrayDefinition(s *planner.Source, f stream.Field) (path string, m meaning) {
-	array := stream.ArrayOf(f)
+	array := f.ArrayPath()
 	var excluded []string
-	for _, position := range planner.ExcludedElements(s, array) {
+	for _, position := range s.ExcludedElements(array) {
 		excluded = append(excluded, fmt.Sprintf("%s[%d]", array, position))
 	}
 	if len(excluded) == 0 {

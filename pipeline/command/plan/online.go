@@ -128,7 +128,7 @@ func (w *online) check(ctx context.Context, versions []*version) (map[*version]p
 		v.newSinks = map[string][]string{}
 		for _, sink := range reports[i].Create {
 			v.creates = append(v.creates, "topic "+sink)
-			settings := preflight.DescribeNewSink(v.SizeOf(sink).Spec, preflight.DurabilityOf(&reports[i], sink))
+			settings := preflight.DescribeNewSink(v.SizeOf(sink).Spec, reports[i].DurabilityOf(sink))
 			v.newSinks[settings] = append(v.newSinks[settings], sink)
 		}
 		if reports[i].CreateState && reports[i].Refusal == nil {
@@ -237,7 +237,7 @@ func (w *online) tryOne(ctx context.Context, v *version) error {
 		return err
 	}
 	sizes := resultSizes{}
-	serde := cluster.EncodingTrial(schemas, localrun.NewRegistry().Client, slog.New(slog.DiscardHandler))
+	serde := schemas.EncodingTrial(localrun.NewRegistry().Client, slog.New(slog.DiscardHandler))
 	in := localrun.Input{Serde: serde, Now: time.Now(), OnResult: sizes.add}
 	for _, t := range v.topics {
 		if tail := w.tails[t.name]; tail != nil && !t.refused {

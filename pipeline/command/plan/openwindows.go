@@ -5,7 +5,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/startup/openwindows"
 )
 
@@ -85,7 +84,7 @@ func (c *change) stateChange(old, next *version) openwindows.Change {
 		difference, lacks := next.Plan.ChangeFrom(source, stored)
 		size.Difference = max(size.Difference, difference)
 		size.Lacks = append(size.Lacks, lacks...)
-		size.Unchecked = size.Unchecked || planner.LacksAfter(next.Plan, source, stored).Unchecked
+		size.Unchecked = size.Unchecked || next.Plan.LacksAfter(source, stored).Unchecked
 		kept = append(kept, t)
 	}
 	if c.editedTables() != nil {

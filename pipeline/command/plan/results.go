@@ -8,7 +8,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format/codec"
 	"github.com/aggrun/aggrun/pipeline/format/records"
@@ -118,7 +117,7 @@ func (c *change) checkBooleans() {
 // matchesBooleans reports whether the setting booleans has an effect in a source.
 func matchesBooleans(v *version, source int) bool {
 	s := v.Plan.Sources[source]
-	return s.Spec.Booleans && planner.SelectsUnlisted(s)
+	return s.Spec.Booleans && s.SelectsUnlisted()
 }
 
 func signed(gained, lost []string) string {
@@ -138,7 +137,7 @@ func (c *change) mayBeWrittenOut(lost column) bool {
 		return false
 	}
 	added := without(c.next.listedAs(c.nextSource(lost), lost.field.Elements), c.base.listedAs(lost.source, lost.field.Elements))
-	return slices.ContainsFunc(added, func(name string) bool { return stream.GlobMatches(stream.ArrayOf(lost.field), name) })
+	return slices.ContainsFunc(added, func(name string) bool { return stream.GlobMatches(lost.field.ArrayPath(), name) })
 }
 
 // listedAs returns the single values that a source lists by name, or the arrays that it lists to be aggregated in the way e.
@@ -146,9 +145,9 @@ func (v *version) listedAs(source int, e stream.Elementwise) (paths []string) {
 	if e == stream.NoElements {
 		return v.Listed(source)
 	}
-	for _, f := range planner.ListedArrays(v.Plan, source) {
+	for _, f := range v.Plan.ListedArrays(source) {
 		if f.Elements == e {
-			paths = append(paths, stream.ArrayOf(f))
+			paths = append(paths, f.ArrayPath())
 		}
 	}
 	return paths
@@ -180,7 +179,7 @@ func (c *change) causeOf(lost column) string {
 	}
 	s := p.Sources[c.nextSource(lost)]
 	switch {
-	case s.Map[stream.ArrayOf(lost.field)] != "":
+	case s.Map[lost.field.ArrayPath()] != "":
 		return s.Path + ".map"
 	case c.base != nil && c.base.Spec.Sources[lost.source].Booleans && !s.Booleans:
 		return s.Path + ".booleans"

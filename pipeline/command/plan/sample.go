@@ -101,7 +101,7 @@ func (v *version) badFinding(code finding.Code, lead string) finding.Finding {
 	f := finding.New(code, "%s%d of the last %s cannot be used, such as offset %d of topic %s, partition %d: %s",
 		lead, s.Bad, words.Count(s.Records(), "record"), s.FirstBad.Offset, s.FirstBad.Partition.Topic, s.FirstBad.Partition.ID,
 		words.Stop(s.FirstBad.Reason))
-	return finding.QuotingReason(f, s.FirstBad.Reason)
+	return f.QuotingReason(s.FirstBad.Reason)
 }
 
 // badPath returns the source of the first bad record.

@@ -41,7 +41,7 @@ func numbersIn(values [][]byte, source spec.Source, e stream.Elementwise) (paths
 	for _, value := range values {
 		for _, object := range objectsIn(value) {
 			for _, l := range codec.JSONLeaves(object, source.Within) {
-				isNumber := stream.IsPlain(l, source.Booleans)
+				isNumber := l.IsPlain(source.Booleans)
 				switch array, isElement := planner.FlatArray(l); {
 				case isNumber && e == stream.NoElements && !l.InArray():
 					paths = append(paths, l.First())

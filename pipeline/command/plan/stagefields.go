@@ -7,7 +7,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/startup/preflight"
 )
 
@@ -36,7 +35,7 @@ func (c *change) reportRemovedNeeds(source int, from []feed) (removed []string) 
 	for _, f := range from {
 		columns = append(columns, f.columns()...)
 	}
-	needs := planner.MustBeNumbers(c.next.Plan, source)
+	needs := c.next.Plan.MustBeNumbers(source)
 	for _, f := range c.next.Named(source) {
 		needs = append(needs, f.Path)
 	}

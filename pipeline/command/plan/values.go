@@ -32,7 +32,7 @@ func (c *change) checkValues(sinks []string, kept []both) {
 	v.checkColumns(kept)
 	if len(differences) > 0 && !slices.ContainsFunc(c.findings, func(f finding.Finding) bool { return f.Severity > finding.Note }) {
 		f := finding.New(finding.ValuesChanged, "Recent records give different results with this change: %s.", differencesText(differences))
-		c.report(finding.Quoting(f, differencesText(differences), differingFields(differences)), "")
+		c.report(f.Quoting(differencesText(differences), differingFields(differences)), "")
 	}
 }
 
@@ -59,7 +59,7 @@ func (c *change) pairSources() (pairs [][2]*planner.Source) {
 func (v valueChanges) checkSource(was, is *planner.Source) {
 	old := was.Spec
 	next := is.Spec
-	v.check(next.Path+".where", v.base.inSource(was, planner.FilterOf(was)), v.next.inSource(is, planner.FilterOf(is)), nil)
+	v.check(next.Path+".where", v.base.inSource(was, was.WhereTree()), v.next.inSource(is, is.WhereTree()), nil)
 	v.check(next.Path+".unique", v.base.uniqueMeaning(was), v.next.uniqueMeaning(is), nil)
 	v.checkSetting(next.Path+".missing", specfields.MissingText(old), specfields.MissingText(next))
 	v.check(next.Path+".time", v.base.timeMeaning(was), v.next.timeMeaning(is), nil)
@@ -122,7 +122,7 @@ func (v valueChanges) check(path string, old, next meaning, fields []string) {
 	switch {
 	case len(differences) > 0:
 		f.Message += " In recent records: " + differencesText(differences) + "."
-		f = finding.Quoting(f, differencesText(differences), differingFields(differences))
+		f = f.Quoting(differencesText(differences), differingFields(differences))
 	case v.compared && v.base.sample.Used == v.next.sample.Used && v.base.sample.Results() == v.next.sample.Results():
 		f.Message += " Recent records give the same results."
 		if isRearranged(old, next) {

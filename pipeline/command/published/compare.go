@@ -47,7 +47,7 @@ func Compare(
 	storedArrays := map[string]bool{} // including those that are null
 	if HasLine(computed, stored) {
 		for _, f := range storedFields {
-			_, storedArrays[f.Name] = planner.ResultOperation(target.Plan, f.Name)
+			_, storedArrays[f.Name] = target.Plan.ResultOperation(f.Name)
 		}
 		computedFields = resultvalues.Flattened(target.Plan, computedFields)
 		storedFields = resultvalues.Flattened(target.Plan, storedFields)

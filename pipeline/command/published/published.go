@@ -123,7 +123,7 @@ func (all *Results) Close() { all.spool.Close() }
 func (all *Results) BeginsAfter(r *stream.Result) bool {
 	hasBegun := func(writer string) bool {
 		live, hasWritten := all.activity[sinkWriter{r.Sink, writer}]
-		return hasWritten && live.From <= stream.IDOf(r).Closes
+		return hasWritten && live.From <= r.ID().Closes
 	}
 	for writer, isFormer := range all.isFormer {
 		if isFormer && hasBegun(writer) {
@@ -135,11 +135,11 @@ func (all *Results) BeginsAfter(r *stream.Result) bool {
 
 // Take returns the stored versions of a computed result, and forgets them.
 func (all *Results) Take(r *stream.Result) (Versions, error) {
-	found, err := all.take(identity{ResultID: stream.IDOf(r)}.compact(), r.Shard)
+	found, err := all.take(identity{ResultID: r.ID()}.compact(), r.Shard)
 	if err != nil || len(all.isFormer) == 0 {
 		return found, err
 	}
-	ofFormerWriter, err := all.take(identity{ResultID: stream.IDOf(r), foreign: formerWriter}.compact(), r.Shard)
+	ofFormerWriter, err := all.take(identity{ResultID: r.ID(), foreign: formerWriter}.compact(), r.Shard)
 	return cmp.Or(found, ofFormerWriter), err
 }
 

@@ -62,7 +62,7 @@ func (l *List) checkEvidence(ctx context.Context) error {
 // m-archive-out looks like the sink of m-archive.
 func isOriginal(item *Item, sources []string, read map[string][]checkpoint.Checkpoint) bool {
 	p := item.Plan
-	if item.seen.here || item.Kind == DeadLetters || !planner.HasSeveralSinks(p) {
+	if item.seen.here || item.Kind == DeadLetters || !p.HasSeveralSinks() {
 		return true
 	}
 	if slices.ContainsFunc(sources, func(source string) bool { return names(p, source) || len(read[source]) > 0 }) {

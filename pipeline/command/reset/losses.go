@@ -169,7 +169,7 @@ func otherBasisThrough(item *Item, sources []string, commitsByTopic map[string][
 			if err != nil {
 				continue
 			}
-			through = max(through, k.Basis().Since, checkpoint.EditedThrough(&k))
+			through = max(through, k.Basis().Since, k.EditedThrough())
 			topicsThen = max(topicsThen, k.Basis().Topics)
 			topicsNow[topic] = true
 		}

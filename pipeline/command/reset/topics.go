@@ -66,7 +66,7 @@ func (l *List) sourcesByOutput(p *planner.Plan) map[string][]string {
 	slices.Sort(sources)
 
 	byOutput := map[string][]string{}
-	if !planner.HasSeveralSinks(p) {
+	if !p.HasSeveralSinks() {
 		for _, output := range p.Outputs("") {
 			byOutput[output] = nil
 		}

@@ -12,7 +12,6 @@ import (
 	"github.com/aggrun/aggrun/internal/commandapi/testapi"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/core/windows/spans"
 	"github.com/aggrun/aggrun/pipeline/startup/localrun"
@@ -202,7 +201,7 @@ func (r *run) onResult(s *localrun.Stage, of *stream.Result, record *kgo.Record)
 	if of.Status != 0 {
 		to = &r.versions
 	}
-	isArray := planner.MatchArrayResults(s.Plan)
+	isArray := s.Plan.MatchArrayResults()
 	*to = append(*to, result{decoded, slices.Index(r.rig.Stages, s), of.Start, of.End, isArray})
 	return err
 }

@@ -78,7 +78,7 @@ func (r Rules) writtenThrough(o Origin, p stream.Partition) int64 {
 	// Origin.Written has the ends by sink and, where each partition is a shard, by partition. The later one counts.
 	// There are both if some results cannot be traced to a partition. A partition that was behind then skips windows,
 	// but it writes none twice.
-	for _, key := range []string{sink, ShardInSink(sink, stream.ShardName(p))} {
+	for _, key := range []string{sink, ShardInSink(sink, p.ShardName())} {
 		if end, ok := o.Written[key]; ok {
 			// Results have their end rounded down to a millisecond. If a window boundary lies within that millisecond,
 			// it is the exact end.
@@ -91,12 +91,12 @@ func (r Rules) writtenThrough(o Origin, p stream.Partition) int64 {
 }
 
 // ShardInSink returns the key of Origin.Written for the results that one partition has in a sink under
-// shard: partition. shard is its stream.ShardName. No topic has a space in its name, so no sink has this key.
+// shard: partition. shard is its Partition.ShardName. No topic has a space in its name, so no sink has this key.
 func ShardInSink(sink, shard string) string { return sink + " " + shard }
 
-// Foreign reports whether another program made a commit, which is so if its metadata is not a checkpoint. It is false
+// IsForeign reports whether another program made a commit, which is so if its metadata is not a checkpoint. It is false
 // for a negative offset, which stands for no commit.
-func Foreign(c Committed) bool {
+func (c Committed) IsForeign() bool {
 	c = c.decodable() // A commit of ours is not foreign just because a mirror has translated its offset.
 	_, err := DecodeCheckpoint(c.Metadata, c.Offset)
 	return c.Offset >= 0 && err != nil
@@ -104,6 +104,6 @@ func Foreign(c Committed) bool {
 
 // PassesLostRecords reports whether a position begins after its committed offset, because the records there are gone. The
 // worker then has to commit, even if the checkpoint stays the same.
-func PassesLostRecords(pos *Position) bool {
+func (pos *Position) PassesLostRecords() bool {
 	return pos.commit != nil && pos.commit.offset < pos.Offset
 }

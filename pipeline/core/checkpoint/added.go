@@ -130,7 +130,7 @@ func (a addition) candidates(o Origin) []int64 {
 	writtenThrough := a.lastWritten(o)
 	finalThrough := int64(stream.None) // the last boundary of the rollup that the first size has passed
 	for _, k := range a.firstSize {
-		finalThrough = max(finalThrough, WritesAfter(&k))
+		finalThrough = max(finalThrough, k.WritesAfter())
 	}
 	if finalThrough != stream.None {
 		finalThrough = a.Pane(finalThrough) // This rounds down.

@@ -30,7 +30,7 @@ func EditedSection(editedThrough int64) string {
 
 // EditedThrough returns an event time in ns, or None. The windows that end by then may have been written with other rows
 // of a dated table.
-func EditedThrough(c *Checkpoint) int64 {
+func (c *Checkpoint) EditedThrough() int64 {
 	editedThrough, n := binary.Varint([]byte(c.Sections[SectionEdited]))
 	if n <= 0 {
 		return stream.None
@@ -39,7 +39,7 @@ func EditedThrough(c *Checkpoint) int64 {
 }
 
 // BackdatedTables returns the dated lookups that may give other values now for records of a position's final windows.
-func BackdatedTables(pos *Position) []TableMark { return pos.backdatedTables }
+func (pos *Position) BackdatedTables() []TableMark { return pos.backdatedTables }
 
 // locateEdits gives each position the edited-through time of its shard. committedThrough has the time of each shard.
 func (r Rules) locateEdits(
@@ -56,7 +56,7 @@ func (r Rules) locateEdits(
 			continue
 		}
 		shard := r.Shard(p)
-		raiseTime(editedThrough, shard, EditedThrough(&stored))
+		raiseTime(editedThrough, shard, stored.EditedThrough())
 		backdated[p] = r.backdatedTables(p.Topic, &stored, committedThrough[shard])
 		if len(backdated[p]) > 0 {
 			raiseTime(editedThrough, shard, committedThrough[shard])

@@ -176,7 +176,7 @@ func (r Rules) SameBasisAfter(partitions []stream.Partition, live map[stream.Par
 		if r.Basis == nil || stored.Basis().Hash == 0 || r.hasOtherBasis(p, &stored) || r.editedTables(p.Topic, &stored) != nil {
 			return after, false
 		}
-		after = max(after, stored.Basis().Since, EditedThrough(&stored))
+		after = max(after, stored.Basis().Since, stored.EditedThrough())
 		known = true
 	}
 	return after, known

@@ -30,7 +30,7 @@ func TestStoredSections(t *testing.T) {
 	}
 	for digits, want := range map[string]int64{"": stream.None, "d00f": 1000} {
 		k := with(SectionEdited, digits)
-		if got := EditedThrough(k); got != want || EditedSection(want) != k.Sections[SectionEdited] {
+		if got := k.EditedThrough(); got != want || EditedSection(want) != k.Sections[SectionEdited] {
 			t.Errorf("%s is %d, and %d is stored as %x", digits, got, want, EditedSection(want))
 		}
 	}

@@ -54,7 +54,7 @@ func NameChanges(p *spec.Pipeline, other Fingerprint, hashes []string) []string 
 func ListChanges(names []string) string { return strings.Join(names, ", and in ") }
 
 // StoredFingerprint returns the fingerprint in the commit that a position takes over, or zero if there is none.
-func StoredFingerprint(pos *Position) Fingerprint {
+func (pos *Position) StoredFingerprint() Fingerprint {
 	if pos.commit == nil {
 		return Fingerprint{}
 	}

@@ -113,7 +113,7 @@ func FuzzCheckpoint(f *testing.F) {
 		if ref := c.Snapshot(); !ref.IsZero() && ref.Offset <= c.Replay {
 			t.Errorf("%+v saves no reading", ref)
 		}
-		if n := len(c.Rollups()) + len(SessionsOf(&c).Changes) + len(c.Spans().Early); n > maxEntries+len(body) {
+		if n := len(c.Rollups()) + len(c.Sessions().Changes) + len(c.Spans().Early); n > maxEntries+len(body) {
 			t.Errorf("%d bytes became %d entries", len(body), n)
 		}
 		if again, err := DecodeCheckpoint(c.Encode(done), done); err != nil || !reflect.DeepEqual(again, c) {

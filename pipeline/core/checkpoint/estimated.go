@@ -236,7 +236,7 @@ func (r Rules) Estimated(
 		losses = append(losses, loss{Partition: p, before: before, firstNeeded: firstNeeded})
 	}
 	estimatedBefore, err := r.doubtfulBefore(losses, bounds, Origin{}, log)
-	deletedBefore := DeletedTopics(r, live, bounds)
+	deletedBefore := r.DeletedTopics(live, bounds)
 	for p := range firstOffsets {
 		if before, ok := deletedBefore[r.Shard(p)]; ok {
 			raiseTime(estimatedBefore, p, min(before, vouchedFrom(completeFrom)))
@@ -247,7 +247,7 @@ func (r Rules) Estimated(
 
 // DeletedTopics returns the shards that have lost a topic, each with the event time before which it may have had records.
 // live has the checkpoints of the topics that are left.
-func DeletedTopics(r Rules, live map[stream.Partition]Checkpoint, bounds map[stream.Partition]Bounds) map[string]int64 {
+func (r Rules) DeletedTopics(live map[stream.Partition]Checkpoint, bounds map[stream.Partition]Bounds) map[string]int64 {
 	topicsLeft := map[string]CommittedTopics{} // by shard
 	for p := range live {
 		if topicsLeft[r.Shard(p)] == nil {

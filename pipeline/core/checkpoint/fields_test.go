@@ -176,7 +176,7 @@ func hashCells(old, next *planner.Plan) []string {
 	return []string{
 		shortNames(next.Fingerprint.Changed(old.Fingerprint)),
 		shortNames(next.Settings.Changed(old.Settings)),
-		cellOf(checkpoint.ResultVersion(old.Fingerprint, old.Spec.Sink), checkpoint.ResultVersion(next.Fingerprint, next.Spec.Sink)),
+		cellOf(old.Fingerprint.ResultVersion(old.Spec.Sink), next.Fingerprint.ResultVersion(next.Spec.Sink)),
 		cellOf(uint32(old.CarryMark), uint32(next.CarryMark)),
 		identityCell(old.Identity(sourceTopic), next.Identity(sourceTopic)),
 		cellOf(was.Basis, is.Basis),

@@ -90,7 +90,7 @@ func TestDaysNeedTheRowsThatASkippedMonthDoesNot(t *testing.T) {
 		"the month is not skipped":         {rowsInSnapshot, goesOn, false},
 	} {
 		c.days.Rollups = []checkpoint.Position{c.month}
-		if got := checkpoint.HasForgotten(&c.days); got != c.want {
+		if got := c.days.HasForgotten(); got != c.want {
 			t.Errorf("%s: got %t", name, got)
 		}
 	}

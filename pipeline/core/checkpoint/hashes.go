@@ -50,7 +50,7 @@ import (
 
 // ResultVersion returns a hash of all in a spec that changes the record of a result: its fingerprint, and the fields
 // whose effect is specfields.Encoding. The hash is never 0. A backfill stores it in a header of each result.
-func ResultVersion(f Fingerprint, sink spec.Sink) uint32 {
+func (f Fingerprint) ResultVersion(sink spec.Sink) uint32 {
 	h := fnv.New32a()
 	stabletext.Fprintf(h, "%s %q %q %q %q%s", f, sink.Format, sink.Name, sink.Namespace, sink.Nulls, laterSettingsText(sink))
 	return max(h.Sum32(), 1)

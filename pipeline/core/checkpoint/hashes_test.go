@@ -45,7 +45,7 @@ func TestStoredHashesAreThoseOfTheRelease(t *testing.T) {
 				}
 			}
 			fmt.Fprintf(&got, "%s %s fingerprint %v settings %08x start %08x carry %08x snapshot %016x backfill %08x\n", p.Name, size.Spec.Window.Length(),
-				fingerprint, size.Settings, size.Start, size.CarryMark, label, checkpoint.ResultVersion(fingerprint, size.Spec.Sink))
+				fingerprint, size.Settings, size.Start, size.CarryMark, label, fingerprint.ResultVersion(size.Spec.Sink))
 		}
 	}
 	if want := strings.ReplaceAll(string(released), "\r", ""); got.String() != want {
@@ -71,7 +71,7 @@ func TestEachFieldChangesTheHashOfItsRow(t *testing.T) {
 		}
 		otherResults, was, is := false, e.Old.Sizes(), e.Next.Sizes()
 		for i := range min(len(was), len(is)) {
-			otherResults = otherResults || checkpoint.ResultVersion(old, was[i].Sink) != checkpoint.ResultVersion(next, is[i].Sink)
+			otherResults = otherResults || old.ResultVersion(was[i].Sink) != next.ResultVersion(is[i].Sink)
 		}
 		if want := old != next || row.Effect == specfields.Encoding; otherResults != want {
 			t.Errorf("%s changes the version of results: %t, want %t", e.Field, otherResults, want)

@@ -64,7 +64,7 @@ func (r Rules) History(
 			completeFrom:    completeFrom,
 		}
 		if usable {
-			k.CommittedThrough = WritesAfter(&k) // The windows of a lead-in may have lacked records from the start.
+			k.CommittedThrough = k.WritesAfter() // The windows of a lead-in may have lacked records from the start.
 			// The committed offset is not known here, but the pipeline has read at least up to its replay offset.
 			gaps[i].commit = &foundCommit{Checkpoint: k, offset: k.Replay}
 		}

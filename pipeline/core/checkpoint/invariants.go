@@ -50,7 +50,7 @@ func decodeAndCheck(metadata string, offset int64) (Checkpoint, error) {
 
 // CheckPosition returns an error that names the first invariant which a position or one of its rollups breaks, or nil.
 // The position has to come from Locate, and may have been completed by LookBack.
-func CheckPosition(first *Position) error {
+func (first *Position) CheckPosition() error {
 	for i, pos := range first.Sizes() {
 		if err := checkPositionOfSize(first, pos); err != nil {
 			return fmt.Errorf("the position of %v in window size %d: %w", first.Partition, i, err)
@@ -139,7 +139,7 @@ var checkpointInvariants = []struct {
 	// Event times and durations.
 
 	{"skipped windows are final", func(c *Checkpoint, _ int64) bool {
-		return !IsInLeadIn(c) || c.Sections[SectionCarry] != "" // Only a carry needs a lead-in.
+		return !c.IsInLeadIn() || c.Sections[SectionCarry] != "" // Only a carry needs a lead-in.
 	}},
 	{"only final windows wait for a revision", func(c *Checkpoint, _ int64) bool {
 		after, through := c.Unrevised()

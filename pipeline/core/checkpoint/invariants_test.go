@@ -65,7 +65,7 @@ func TestEachInvariantOfACheckpointCanFail(t *testing.T) {
 		tested[says] = true
 		pos := validPosition()
 		damage(&pos.Checkpoint)
-		wantBrokenInvariant(t, CheckPosition(&pos), says)
+		wantBrokenInvariant(t, pos.CheckPosition(), says)
 	}
 	f("a replay begins between offset 0 and the committed offset", func(c *Checkpoint) { c.Replay = -1 })
 	f("a replay begins between offset 0 and the committed offset", func(c *Checkpoint) { c.Replay = 101 })
@@ -120,7 +120,7 @@ func TestEachInvariantOfAPositionCanFail(t *testing.T) {
 		tested[says] = true
 		pos := validPosition()
 		damage(&pos)
-		wantBrokenInvariant(t, CheckPosition(&pos), says)
+		wantBrokenInvariant(t, pos.CheckPosition(), says)
 	}
 	f("reading begins at an offset that is not negative", func(pos *Position) {
 		pos.Rollups = []Position{validPosition()}
@@ -200,7 +200,7 @@ func TestValidStatesBreakNoInvariant(t *testing.T) {
 		t.Helper()
 		pos := validPosition()
 		change(&pos)
-		if err := CheckPosition(&pos); err != nil {
+		if err := pos.CheckPosition(); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

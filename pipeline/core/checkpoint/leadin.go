@@ -124,7 +124,7 @@ func (r Rules) losesOnlyLeadIn(c Committed, b Bounds) bool {
 
 // HasOnlyLeadInRows reports whether a checkpoint has had rows, and none of them belongs to a window that will be written.
 func HasOnlyLeadInRows(w stream.Windows, k *Checkpoint) bool {
-	return IsInLeadIn(k) && k.Largest != stream.None && w.LastEnd(w.Pane(k.Largest)) <= k.Skipped
+	return k.IsInLeadIn() && k.Largest != stream.None && w.LastEnd(w.Pane(k.Largest)) <= k.Skipped
 }
 
 // OwesResults reports whether the open windows of a commit have rows that will be written, which those of a lead-in will not.
@@ -133,8 +133,8 @@ func OwesResults(w stream.Windows, k *Checkpoint, offset int64) bool {
 }
 
 // IsInLeadIn reports whether some open windows of a checkpoint are computed only for the series state.
-func IsInLeadIn(c *Checkpoint) bool { return c.Skipped > c.CommittedThrough }
+func (c *Checkpoint) IsInLeadIn() bool { return c.Skipped > c.CommittedThrough }
 
 // WritesAfter returns the time after which the windows end that the pipeline of a checkpoint has yet to write. That is its
 // committed-through time, unless it is in a lead-in.
-func WritesAfter(c *Checkpoint) int64 { return max(c.CommittedThrough, c.Skipped) }
+func (c *Checkpoint) WritesAfter() int64 { return max(c.CommittedThrough, c.Skipped) }

@@ -16,7 +16,7 @@ func TestLeewaysOutlastAChangeOfTime(t *testing.T) {
 	const otherTimes = true
 	sessionKind{}.lookBack(&c, stream.None, grace, otherTimes)
 	want := []Change{{Floor: stream.None, Leeway: grace}, {From: 3, Floor: stream.None, Leeway: 127e9}}
-	if got := SessionsOf(&c).Changes; !slices.Equal(got, want) {
+	if got := c.Sessions().Changes; !slices.Equal(got, want) {
 		t.Errorf("the changes are %+v, want %+v", got, want)
 	}
 }

@@ -137,7 +137,7 @@ func (r Rules) adoptTopic(pos *Position, c Committed) {
 	// Sessions and spans keep parts of their sections. Skipped is the end of the last window that was skipped.
 	r.kind().inherit(&pos.Checkpoint, &old)
 	pos.Checkpoint.Skipped = max(pos.Checkpoint.Skipped, old.Skipped)
-	if IsInLeadIn(&pos.Checkpoint) {
+	if pos.Checkpoint.IsInLeadIn() {
 		r.markLeadIn(pos)
 	}
 	r.warnOfEarlierTopic(pos, &old)

@@ -62,7 +62,7 @@ func (r Rules) checkRecreated(
 		k, _ := DecodeCheckpoint(c.Metadata, c.Offset) // ofEarlierTopic is false if this fails.
 		hadOpenWindows := k.Replay < c.Offset          // Replay is the first offset that an open window needs.
 		if hasLongWindows && c.Offset >= 0 && c.ofEarlierTopic() && hadOpenWindows {
-			writesAfter = max(writesAfter, WritesAfter(&k))
+			writesAfter = max(writesAfter, k.WritesAfter())
 			b := bounds[pos.Partition]
 			gaps = append(gaps, gap{
 				Partition:   pos.Partition,

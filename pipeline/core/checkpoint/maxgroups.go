@@ -22,20 +22,20 @@ func hashOfMaxGroups(limit int) uint32 {
 }
 
 // RaisesDefaultGroups reports whether max_groups has its former default in old, and its present one in next.
-func RaisesDefaultGroups(old, next Fingerprint) bool {
+func (old Fingerprint) RaisesDefaultGroups(next Fingerprint) bool {
 	return old[maxGroupsAspect] == hashOfMaxGroups(specfields.FormerMaxGroups) &&
 		next[maxGroupsAspect] == hashOfMaxGroups(specfields.DefaultMaxGroups)
 }
 
 // AdmitsMoreGroups reports whether a position takes over from a version with the former default.
-func AdmitsMoreGroups(pos *Position) bool {
-	return pos.Takeover != nil && RaisesDefaultGroups(StoredFingerprint(pos), pos.Checkpoint.Fingerprint)
+func (pos *Position) AdmitsMoreGroups() bool {
+	return pos.Takeover != nil && pos.StoredFingerprint().RaisesDefaultGroups(pos.Checkpoint.Fingerprint)
 }
 
 // onlyUpgraded reports whether two fingerprints differ, but only as those of one spec do under two releases.
 func onlyUpgraded(old, next Fingerprint) bool {
 	changed := next.Changed(old)
-	if RaisesDefaultGroups(old, next) {
+	if old.RaisesDefaultGroups(next) {
 		return len(changed) == 1
 	}
 	return slices.Contains(changed, OtherRelease)
@@ -44,7 +44,7 @@ func onlyUpgraded(old, next Fingerprint) bool {
 // onlyAdmitsMore reports whether the new default is all that a position's takeover changes. The replay of the old commit
 // then still has every record that the open windows have counted.
 func (r Rules) onlyAdmitsMore(pos *Position) bool {
-	old := StoredFingerprint(pos)
+	old := pos.StoredFingerprint()
 	sameRules := old[correctedAspect] == r.Fingerprint[correctedAspect]
-	return AdmitsMoreGroups(pos) && len(pos.Takeover.Changed) == 1 && sameRules
+	return pos.AdmitsMoreGroups() && len(pos.Takeover.Changed) == 1 && sameRules
 }

@@ -25,7 +25,7 @@ func TestNewDefaultOfMaxGroupsIsOnlyAnUpgrade(t *testing.T) {
 		}
 		state := spans.State{Settled: 2304e9, CompleteFrom: stream.None, Digest: ledger.Digest(stream.None, 2304e9)}
 		committed.Sections[checkpoint.SectionSpans] = state.Encode()
-		if checkpoint.TakesOtherRecords(&committed, plan.Fingerprint, checkpoint.Settings{}) == isUpgrade {
+		if committed.TakesOtherRecords(plan.Fingerprint, checkpoint.Settings{}) == isUpgrade {
 			t.Errorf("from %d: whether it counts as an upgrade is wrong", limit)
 		}
 

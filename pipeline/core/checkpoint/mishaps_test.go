@@ -72,7 +72,7 @@ func TestRecreatedTopicGoesOnCatchingUpOnSessions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := checkpoint.SessionsOf(&positions[0].Checkpoint).CatchUp; got != 200e9 {
+	if got := positions[0].Checkpoint.Sessions().CatchUp; got != 200e9 {
 		t.Errorf("it catches up to %d, want 200 s", got)
 	}
 }

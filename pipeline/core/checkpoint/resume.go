@@ -92,7 +92,7 @@ func (r Rules) decodeCommit(p stream.Partition, c Committed, acceptOffsets bool)
 	k, err := DecodeCheckpoint(c.Metadata, c.Offset)
 	if err == nil {
 		if r.Carry.LeadIn.Least == 0 { // Without counters and gauges, the windows of a lead-in are of no use.
-			k.CommittedThrough = WritesAfter(&k)
+			k.CommittedThrough = k.WritesAfter()
 		}
 		return k, r.mayTakeOver(k.Fingerprint)
 	}
@@ -170,7 +170,7 @@ func (r Rules) resume(p stream.Partition, c Committed, b Bounds, o Origin) (Posi
 		pos.Lacks = snapshot.lacks // the results whose accumulators the snapshot does not have
 	}
 	// The commit of another program does not say which earlier records the open windows need.
-	ofOtherProgram := Foreign(c)
+	ofOtherProgram := c.IsForeign()
 	if !ofOtherProgram {
 		// Later steps change the checkpoint, and use this copy to tell which windows may have lost records.
 		pos.commit = &foundCommit{Checkpoint: k, offset: c.Offset}

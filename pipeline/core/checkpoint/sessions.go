@@ -67,9 +67,9 @@ func (s Sessions) Encode() string {
 	return string(b)
 }
 
-// SessionsOf decodes the section of a checkpoint. If it is missing or damaged, all times are None, so nothing is
+// Sessions decodes the section of a checkpoint. If it is missing or damaged, all times are None, so nothing is
 // late yet.
-func SessionsOf(c *Checkpoint) Sessions {
+func (c *Checkpoint) Sessions() Sessions {
 	r := state.NewReader([]byte(c.Sections[SectionSessions]))
 	var s Sessions
 	s.Horizon = r.Int()
@@ -152,7 +152,7 @@ func (k sessionKind) catchUp(positions []Position, committedThrough int64) {
 // stay even then, because a fast clock usually shows in both times, and would make the other producers' records late.
 // But they grow to the new grace, since the new times may be further out of order.
 func (k sessionKind) lookBack(c *Checkpoint, committedThrough, grace int64, otherTimes bool) {
-	s := SessionsOf(c)
+	s := c.Sessions()
 	s.Bar = stream.None
 	s.Horizon = stream.None
 	if committedThrough != stream.None {
@@ -170,7 +170,7 @@ func (k sessionKind) lookBack(c *Checkpoint, committedThrough, grace int64, othe
 // inherit copies from old, the last checkpoint of a deleted topic, to c, the first one of the recreated topic. It lets
 // the shard go on catching up, even if no other partition has a commit that says so.
 func (sessionKind) inherit(c, old *Checkpoint) {
-	if s := SessionsOf(old); s.CatchUp != stream.None {
+	if s := old.Sessions(); s.CatchUp != stream.None {
 		c.Sections[SectionSessions] = Sessions{Horizon: s.Horizon, Bar: stream.None, CatchUp: s.CatchUp}.Encode()
 	}
 }

@@ -106,7 +106,7 @@ func (c *Checkpoint) changedHashes(f Fingerprint, s Settings) []string {
 // TakesOtherRecords reports whether the version with f and s may use other records than the one that made c, because
 // its spec has changed. An upgrade of aggrun alone does not count. The checks before a start use it to keep a version
 // that cannot use its records from replacing one that works.
-func TakesOtherRecords(c *Checkpoint, f Fingerprint, s Settings) bool {
+func (c *Checkpoint) TakesOtherRecords(f Fingerprint, s Settings) bool {
 	changed := c.changedHashes(f, s)
 	// Effects from Records on can change which records are in a window.
 	otherRecords := f.effect(c.Fingerprint) >= specfields.Records

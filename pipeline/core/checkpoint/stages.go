@@ -24,7 +24,7 @@ func (sizes Sizes) WithSameWindows(size int, c Committed) (_ Checkpoint, ok bool
 }
 
 // NamesSameTopics reports whether a checkpoint was made by a version of the spec whose sources name the same topics.
-func NamesSameTopics(c *Checkpoint, s Settings) bool {
+func (c *Checkpoint) NamesSameTopics(s Settings) bool {
 	return c.Settings.topicsHash() == s.topicsHash()
 }
 

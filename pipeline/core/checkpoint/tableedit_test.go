@@ -27,7 +27,7 @@ func TestEditOfATableLeavesASkippedWindowAlone(t *testing.T) {
 		Fingerprint: old.Fingerprint, Settings: old.Settings, Replay: 20, Largest: noon * 1e9,
 		CommittedThrough: 101 * day * 1e9, Skipped: 101 * day * 1e9, Forgotten: stream.None,
 	}
-	checkpoint.SetTables(&k, old.Sources[0].TableMarks)
+	k.SetTables(old.Sources[0].TableMarks)
 	committed := map[stream.Partition]checkpoint.Committed{testkit.P0: {Offset: 20, Metadata: k.Encode(20)}}
 	positions, err := priced("2").Locate([]stream.Partition{testkit.P0}, committed, checkpoint.Origin{Now: noon * 1e9}, logFrom(18, noon-1, noon))
 	if err != nil {

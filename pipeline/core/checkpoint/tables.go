@@ -54,7 +54,7 @@ func TablesSection(marks []TableMark) string {
 // marksThrough returns the marks up to an event time.
 //
 // SectionValues has two words for each mark in SectionTables: its Values, and those up to lastFinalTime.
-func SetTables(c *Checkpoint, marksThrough func(eventTime int64) []TableMark) {
+func (c *Checkpoint) SetTables(marksThrough func(eventTime int64) []TableMark) {
 	marks := marksThrough(c.Largest)
 	ofFinalWindows := marksThrough(c.lastFinalTime())
 	var values []byte
@@ -140,4 +140,4 @@ func (r Rules) editSparesOpenWindows(pos *Position) bool {
 }
 
 // EditedTables returns the lookups that may give other values now for the records before a position.
-func EditedTables(pos *Position) []TableMark { return pos.editedTables }
+func (pos *Position) EditedTables() []TableMark { return pos.editedTables }

@@ -115,7 +115,9 @@ func (r Rules) mayTakeOver(other Fingerprint) error {
 }
 
 // MayTakeOver returns the error with which the version next would refuse the commits of the version old, or nil.
-func MayTakeOver(old, next Fingerprint) error { return Rules{Fingerprint: next}.mayTakeOver(old) }
+func (old Fingerprint) MayTakeOver(next Fingerprint) error {
+	return Rules{Fingerprint: next}.mayTakeOver(old)
+}
 
 // CheckTakeover checks that this version can continue from the commits of other versions, by locating the partitions
 // that have such commits. It runs before this version joins the group. Otherwise the newest version would get all
@@ -261,6 +263,6 @@ func (r Rules) shareSkips(positions []Position) {
 }
 
 // ChangesFutureCheck reports whether max_future may refuse other records after a takeover than before it.
-func ChangesFutureCheck(t *Takeover) bool {
+func (t *Takeover) ChangesFutureCheck() bool {
 	return slices.Contains(t.Changed, specfields.HashMaxFuture) || slices.Contains(t.Changed, specfields.HashTime)
 }

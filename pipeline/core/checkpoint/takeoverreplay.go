@@ -47,7 +47,7 @@ func (r Rules) replayOpenWindows(
 	missesRecords := false  // Even the old version could not continue the open windows with all their records.
 	writesAfter := committedThrough
 	for _, pos := range positions {
-		writesAfter = max(writesAfter, WritesAfter(&pos.Checkpoint))
+		writesAfter = max(writesAfter, pos.Checkpoint.WritesAfter())
 		change = max(change, pos.change)
 		onlyInSnapshot := pos.Snapshot != nil && pos.replayWithoutSnapshot < bounds[pos.Partition].Start
 		needsSnapshots = needsSnapshots || r.shortRetention(o, pos.Topic) > 0 || onlyInSnapshot
@@ -110,7 +110,7 @@ func (pos *Position) routineWouldForget(b Bounds) bool {
 // isRoutine reports whether an upgrade or an edit of a lookup table is why a position's windows would be recomputed.
 func (pos *Position) isRoutine() bool {
 	return pos.change == OtherTables || slices.Contains(pos.Takeover.Changed, OtherRelease) ||
-		pos.change == OtherLimits && AdmitsMoreGroups(pos)
+		pos.change == OtherLimits && pos.AdmitsMoreGroups()
 }
 
 // lostByChange returns the Stop for a changed spec whose open windows begin before the records that are left.
@@ -122,7 +122,7 @@ func (r Rules) lostByChange(pos *Position, change Difference) error {
 	}
 	return stream.Stopf("topic %s: this version of the pipeline differs in %s, "+
 		"and retention has removed records that its open windows need. %s",
-		pos.Topic, ListChanges(NameChanges(r.Sources.Spec, StoredFingerprint(pos), pos.Takeover.Changed)), advice)
+		pos.Topic, ListChanges(NameChanges(r.Sources.Spec, pos.StoredFingerprint(), pos.Takeover.Changed)), advice)
 }
 
 // dropSnapshot makes a position read the records of its open windows again, instead of continuing from its snapshot.

@@ -87,8 +87,8 @@ func (u Unchanged) Section() string {
 	return string(b) + u.Ahead.Encode()
 }
 
-// UnchangedOf returns the content of SectionUnchanged, and whether the checkpoint has it.
-func UnchangedOf(c *Checkpoint) (u Unchanged, isKnown bool) {
+// Unchanged returns the content of SectionUnchanged, and whether the checkpoint has it.
+func (c *Checkpoint) Unchanged() (u Unchanged, isKnown bool) {
 	r := reader{state.NewReader([]byte(c.Sections[SectionUnchanged]))}
 	u = NeverChanged()
 	u.Topics = r.word()
@@ -132,9 +132,9 @@ func (r Rules) locateUnchanged(positions []Position, committedThrough map[string
 	}
 }
 
-// UnchangedIn returns what is known of the windows that the live pipeline has written for the partitions of a shard, as
+// Unchanged returns what is known of the windows that the live pipeline has written for the partitions of a shard, as
 // seen from this version. live has the checkpoints of that pipeline.
-func UnchangedIn(r Rules, partitions []stream.Partition, live map[stream.Partition]Checkpoint) Unchanged {
+func (r Rules) Unchanged(partitions []stream.Partition, live map[stream.Partition]Checkpoint) Unchanged {
 	u := NeverChanged()
 	topics := CommittedTopics{}
 	committed := CommittedTopics{}
@@ -154,7 +154,7 @@ func UnchangedIn(r Rules, partitions []stream.Partition, live map[stream.Partiti
 // unchangedAfter returns the Unchanged of a partition once this version has taken over a stored checkpoint. The version of
 // that checkpoint has had a part in the windows that end by through.
 func (r Rules) unchangedAfter(p stream.Partition, stored *Checkpoint, through int64) Unchanged {
-	u, isKnown := UnchangedOf(stored)
+	u, isKnown := stored.Unchanged()
 	if !isKnown || r.computesOtherwise(p, stored, through) {
 		u.ChangeThrough(through)
 	}

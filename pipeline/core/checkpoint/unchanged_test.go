@@ -20,12 +20,12 @@ func TestStoredUnchanged(t *testing.T) {
 		content, _ := hex.DecodeString(digits)
 		k := &Checkpoint{}
 		k.Sections[19] = string(content)
-		if got, isKnown := UnchangedOf(k); !isKnown || !reflect.DeepEqual(got, want) || want.Section() != k.Sections[SectionUnchanged] {
+		if got, isKnown := k.Unchanged(); !isKnown || !reflect.DeepEqual(got, want) || want.Section() != k.Sections[SectionUnchanged] {
 			t.Errorf("%s is %+v, and %+v is stored as %x", digits, got, want, want.Section())
 		}
 		for _, length := range []int{0, 3, 5} {
 			k.Sections[SectionUnchanged] = (string(content) + "\x80")[:length]
-			if got, isKnown := UnchangedOf(k); isKnown {
+			if got, isKnown := k.Unchanged(); isKnown {
 				t.Errorf("the damaged section %x is read as %+v", k.Sections[SectionUnchanged], got)
 			}
 		}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -30,7 +29,7 @@ func TestStoredHashesDoNotDependOnTheVersionOfUnicode(t *testing.T) {
 		source := plan.Sources[0]
 		fmt.Fprintf(&got, "%s fingerprint %v settings %08x carry %08x snapshot %016x backfill %08x identity %08x basis %08x unique %08x\n",
 			p.Name, plan.Fingerprint.WithRollups(p), plan.Settings, plan.CarryMark, plan.SnapshotLabel("a"),
-			checkpoint.ResultVersion(plan.Fingerprint, p.Sink), plan.Identity("a"), source.Basis, source.Unique.Label)
+			plan.Fingerprint.ResultVersion(p.Sink), plan.Identity("a"), source.Basis, source.Unique.Label)
 	}
 	if want := string(released); got.String() != want {
 		t.Errorf("got\n%swant\n%s", &got, want)

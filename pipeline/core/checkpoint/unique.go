@@ -113,7 +113,7 @@ func (r Rules) locateDedupStarts(
 		}
 		// Sessions that resume from their sink count all records from their horizon on. That is earlier than the open
 		// sessions need if some sessions are skipped because of retention.
-		if horizon := SessionsOf(c).Horizon; !pos.Committed && horizon != stream.None {
+		if horizon := c.Sessions().Horizon; !pos.Committed && horizon != stream.None {
 			firstOpenTime = min(firstOpenTime, horizon)
 		}
 		if rules.Label != 0 {

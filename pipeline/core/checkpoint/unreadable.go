@@ -30,7 +30,7 @@ func (u *Unreadable) Unwrap() error {
 
 // CountedOffsets returns the range of those replayed records of a position whose schemas have to be known, in any
 // window size. It is empty if there are none.
-func CountedOffsets(pos *Position) Range {
+func (pos *Position) CountedOffsets() Range {
 	counted := Range{From: pos.Offset, To: pos.Offset}
 	for _, size := range pos.Sizes() {
 		counted.From = min(counted.From, max(size.Checkpoint.Replay, size.Checkpoint.Forgotten+1))
@@ -39,7 +39,7 @@ func CountedOffsets(pos *Position) Range {
 }
 
 // NeedsRecord reports whether the replay of a position would stop at a record whose schema the registry does not know.
-func NeedsRecord(pos *Position, u *Unreadable) bool {
+func (pos *Position) NeedsRecord(u *Unreadable) bool {
 	for _, size := range pos.Sizes() {
 		refused := Recall(size.Checkpoint.Unknown, size.Checkpoint.Forgotten)
 		if size.replays(u.Offset) && !refused.Explains(u.Schema, u.Offset) {
@@ -55,10 +55,10 @@ func (pos *Position) replays(offset int64) bool {
 
 // AcceptUnreadable makes Locate skip the windows that may need unreadable records. last has the last such record of
 // each partition, and the origin keeps that map.
-func AcceptUnreadable(o *Origin, last map[stream.Partition]*Unreadable) { o.unreadable = last }
+func (o *Origin) AcceptUnreadable(last map[stream.Partition]*Unreadable) { o.unreadable = last }
 
 // IsAccepted reports whether err is about an unreadable record whose windows Locate now skips.
-func IsAccepted(o Origin, err error) bool {
+func (o Origin) IsAccepted(err error) bool {
 	met, ok := errors.AsType[*Unreadable](err)
 	return ok && o.unreadable[met.Partition] != nil && o.unreadable[met.Partition].Offset >= met.Offset
 }

@@ -220,7 +220,7 @@ func (r Rules) followsResults(pos *Position, o Origin) bool {
 	resumesFromSink := pos.Takeover != nil
 	// A --start before the last result asks for windows to be written again. Like a backfill, it gets no warning for that.
 	lastEnd, hasResults := o.StartsOver[r.Sink(pos.Topic)]
-	startsAfterResults := hasResults && o.Present[pos.Partition] && WritesAfter(&pos.Checkpoint) >= lastEnd
+	startsAfterResults := hasResults && o.Present[pos.Partition] && pos.Checkpoint.WritesAfter() >= lastEnd
 	return !pos.Committed && (resumesFromSink || startsAfterResults)
 }
 
@@ -337,7 +337,7 @@ func (r Rules) firstOpenTime(committedThrough int64) int64 {
 // HasForgotten reports whether any window size of a position needs rows that deduplication has lost. All sizes share the
 // deduplicator of the one whose replay begins first. That size may need none of the lost rows itself, as when a month is
 // skipped and its days go on.
-func HasForgotten(pos *Position) bool {
+func (pos *Position) HasForgotten() bool {
 	earliest := pos.Earliest()
 	if earliest.HasUniqueState() { // Its snapshot has the rows.
 		return false
@@ -356,7 +356,7 @@ func HasForgotten(pos *Position) bool {
 // row that has counted is no later than the largest event time, and its duplicates follow within unique.within.
 func (sizes Sizes) warnOfForgottenRows(pos *Position) {
 	passesUnreadable := slices.ContainsFunc(pos.Sizes(), func(size *Position) bool { return size.passesUnreadable })
-	if !HasForgotten(pos) && !passesUnreadable {
+	if !pos.HasForgotten() && !passesUnreadable {
 		return
 	}
 	largest := int64(stream.None)
@@ -364,7 +364,7 @@ func (sizes Sizes) warnOfForgottenRows(pos *Position) {
 		largest = max(largest, size.Checkpoint.Largest)
 	}
 	// The largest time says nothing if the spec has another time now, or about records that were removed unread.
-	if largest == stream.None || PassesLostRecords(pos) {
+	if largest == stream.None || pos.PassesLostRecords() {
 		largest = max(largest, pos.End.Asked)
 	}
 	for i, size := range pos.Sizes() {

@@ -39,7 +39,7 @@ func (c Case) FindingIn(record string) finding.Finding {
 		f = finding.New(finding.StringsUnread, "%s cannot read %.60q (%s), so such values are missing. %s",
 			c.subject(), c.Value, record, c.remedy())
 	}
-	f = finding.Quoting(f, fmt.Sprintf("%.60q (%s)", c.Value, record), "a value ("+record+")")
+	f = f.Quoting(fmt.Sprintf("%.60q (%s)", c.Value, record), "a value ("+record+")")
 	return f.At(c.plan.Spec, c.path).Keyed(c.path, c.Call)
 }
 

@@ -24,7 +24,7 @@ import (
 type basis struct {
 	// since is an event time in ns. The windows that end at or before it have another basis. It is None if none has.
 	since int64
-	// editedThrough is the time of checkpoint.EditedThrough, which the engine only hands on to its commits.
+	// editedThrough is the time of Checkpoint.EditedThrough, which the engine only hands on to its commits.
 	editedThrough int64
 	// topics is how many topics of the shard have commits. Until counted is set, it is the largest number that an
 	// earlier count or a checkpoint has stated.
@@ -37,7 +37,7 @@ type basis struct {
 // need not be from the same commit, so the largest values count.
 func (b *basis) restore(c *checkpoint.Checkpoint) {
 	stored := c.Basis()
-	b.editedThrough = max(b.editedThrough, checkpoint.EditedThrough(c))
+	b.editedThrough = max(b.editedThrough, c.EditedThrough())
 	b.since = max(b.since, stored.Since)
 	b.topics = max(b.topics, stored.Topics)
 	b.counted = false

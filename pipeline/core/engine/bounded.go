@@ -81,7 +81,7 @@ func (s *shard) hasClockAhead() bool {
 }
 
 // HasClockAhead reports whether a producer's clock keeps --close-open from closing the windows of any shard.
-func HasClockAhead(w *Worker) bool { return w.anyShard((*shard).hasClockAhead) }
+func (w *Worker) HasClockAhead() bool { return w.anyShard((*shard).hasClockAhead) }
 
 // Read reports whether, under --until-end, this member has read and applied everything that was there at the start,
 // except in blocked shards.
@@ -135,7 +135,7 @@ func (w *Worker) onlyBlockedLeft(size *Size) bool {
 
 // OnlyPausedLeft reports whether a bounded run has paused shards, and has finished all others that are not blocked. Such
 // a run never finishes, so this is the time for its revision runs.
-func OnlyPausedLeft(w *Worker) bool {
+func (w *Worker) OnlyPausedLeft() bool {
 	return len(w.firstSize().released) > 0 && w.onlyBlockedLeft(w.firstSize())
 }
 

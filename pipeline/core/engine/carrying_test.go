@@ -295,7 +295,7 @@ func TestSilentTopicHasEmptyWindowsByTheClock(t *testing.T) {
 	m.wants(t, "0:1 [0]", m.start(t, false, empty), m.run(21, 100))
 	m.wants(t, "10:0 [0]", m.run(10))
 	m.wants(t, "20:0 [0], 30:0 [0]", m.start(t, false, empty), m.run(100))
-	if closed := CommittedThrough(m.worker, meterPartition) - meterEpoch; closed != 40e9 {
+	if closed := m.worker.CommittedThrough(meterPartition) - meterEpoch; closed != 40e9 {
 		t.Errorf("closed-through is at %d ns, want the end of the last window with a known group", closed)
 	}
 }

@@ -47,7 +47,7 @@ type Commit struct {
 }
 
 // CountUnlisted adds the warnings of an unlisted result, which must have its values, to the counts of its commit.
-func CountUnlisted(c *Commit, warnings stream.Warnings) {
+func (c *Commit) CountUnlisted(warnings stream.Warnings) {
 	for warning := range (warnings & stream.OfSingleResults).Each() {
 		if warning == stream.ValuesUnfit {
 			c.UnlistedUnfit++

@@ -109,7 +109,7 @@ func (size *Size) committedThroughRange() (least, lastWrittenEnd int64) {
 
 // SpanEntries returns the outcomes of the records that have come from the topic of spans since the last call. The
 // worker's owner counts them, and warns of the spans that are lost.
-func SpanEntries(w *Worker) []spans.Entry {
+func (w *Worker) SpanEntries() []spans.Entry {
 	declared := &w.firstSize().declared
 	entries := declared.entries
 	declared.entries = nil

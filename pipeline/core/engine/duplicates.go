@@ -97,7 +97,7 @@ type LostSchema struct {
 }
 
 // TakeLostSchema returns the last such record since the previous call, if there was one.
-func TakeLostSchema(w *Worker) (LostSchema, bool) {
+func (w *Worker) TakeLostSchema() (LostSchema, bool) {
 	lost := w.dedup.lostSchema
 	if lost == nil {
 		return LostSchema{}, false
@@ -107,7 +107,7 @@ func TakeLostSchema(w *Worker) (LostSchema, bool) {
 }
 
 // UncheckedRows returns the unchecked rows that a worker has read, whether they are committed or not.
-func UncheckedRows(w *Worker) Unchecked { return w.dedup.unchecked }
+func (w *Worker) UncheckedRows() Unchecked { return w.dedup.unchecked }
 
 func newDedupWork(plan *planner.Plan) dedupWork {
 	var work dedupWork

@@ -37,10 +37,10 @@ func TestUnlistedSchemaBeforeTheReplay(t *testing.T) {
 func TestWarningForASchemaThatUniqueLacks(t *testing.T) {
 	bad := []stream.BadRecord{{Offset: 0, Unknown: true, Schema: 7}, {Offset: 1, Unknown: true, Schema: 8}, {Offset: 2}}
 	worker := dedupWorker(t, bad, checkpoint.Unknown{Schema: 7, Last: 0})
-	if got, ok := TakeLostSchema(worker); !ok || got.Offset != 1 || got.Schema != 8 {
+	if got, ok := worker.TakeLostSchema(); !ok || got.Offset != 1 || got.Schema != 8 {
 		t.Errorf("%+v is reported, want offset 1 with schema id 8", got)
 	}
-	if got, ok := TakeLostSchema(dedupWorker(t, bad[:1], checkpoint.Unknown{Schema: 7, Last: 0})); ok {
+	if got, ok := dedupWorker(t, bad[:1], checkpoint.Unknown{Schema: 7, Last: 0}).TakeLostSchema(); ok {
 		t.Errorf("%+v is reported, although it was refused before", got)
 	}
 }

@@ -32,7 +32,7 @@ func (s *shard) emit(maxResults int) (results []stream.Result, committingThrough
 func (s *shard) emission() windows.Emission {
 	e := windows.Emission{Sink: s.sink, Key: s.resultKey(), Fields: s.fields, LeadInThrough: s.leadInThrough}
 	if s.plan.ByPartition() { // Under shard: partition, each result names the one partition that it comes from.
-		e.Shard = stream.ShardName(s.partitions[0].ID)
+		e.Shard = s.partitions[0].ID.ShardName()
 	}
 	if s.plan.FollowsAcross {
 		e.Warned = s.warnedRanges()

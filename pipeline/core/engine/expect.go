@@ -54,7 +54,7 @@ func (s *shard) noteFailures(p *partition, b *stream.Batch, rows windows.Selecti
 }
 
 // TakeUnexpected returns a warning for each condition and cause by which a row has failed since the last call.
-func TakeUnexpected(w *Worker) (warnings []finding.Finding) {
+func (w *Worker) TakeUnexpected() (warnings []finding.Finding) {
 	var worst []*failure // A rollup can have more rows, because its windows stay open for longer.
 	for _, size := range w.sizes {
 		for _, f := range size.failures {

@@ -47,7 +47,7 @@ type FaultyIDs struct {
 }
 
 // TakeFaultyIDs returns what a worker has found since the previous call.
-func TakeFaultyIDs(w *Worker) FaultyIDs {
+func (w *Worker) TakeFaultyIDs() FaultyIDs {
 	found := w.dedup.watch.found
 	w.dedup.watch.found = FaultyIDs{}
 	return found
@@ -55,7 +55,7 @@ func TakeFaultyIDs(w *Worker) FaultyIDs {
 
 // ObserveIDs makes a worker pass each row that has an id and is no duplicate to a function. That lets a client compare all
 // ids across partitions, even if it reads some partitions far ahead of others.
-func ObserveIDs(w *Worker, observer func(from stream.Partition, offset int64, idHash uint64, eventTime int64)) {
+func (w *Worker) ObserveIDs(observer func(from stream.Partition, offset int64, idHash uint64, eventTime int64)) {
 	w.dedup.watch.observer = observer
 }
 

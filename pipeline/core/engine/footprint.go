@@ -33,8 +33,8 @@ type Footprint struct {
 // Bytes returns the size of the state, without Burst.
 func (f Footprint) Bytes() int64 { return f.Windows + f.Unique + f.Carry }
 
-// FootprintOf measures a worker. That takes time in proportion to its panes and to the groups that have accumulators.
-func FootprintOf(w *Worker) Footprint {
+// Footprint measures a worker. That takes time in proportion to its panes and to the groups that have accumulators.
+func (w *Worker) Footprint() Footprint {
 	held, overdue := w.identityCount()
 	f := Footprint{Unique: (held + overdue) * identityBytes, CanWaitLess: w.anyShard((*shard).canWaitLess)}
 	for _, size := range w.sizes {
@@ -111,8 +111,8 @@ type Census struct {
 	Open int
 }
 
-// CensusOf returns the counts of a worker. Unlike FootprintOf, it is cheap enough for every step.
-func CensusOf(w *Worker) Census {
+// Census returns the counts of a worker. Unlike Footprint, it is cheap enough for every step.
+func (w *Worker) Census() Census {
 	store := w.firstSize().store
 	rows, seen := store.Seen()
 	return Census{Rows: rows, Seen: seen, Open: store.OpenGroups()}

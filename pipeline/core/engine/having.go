@@ -28,7 +28,7 @@ func UnusableNameWarnings(p *planner.Plan, leftOut stream.LeftOut) (found []find
 			f := finding.New(finding.ResultNameUnusable, "The setting %s uses %s. This can leave out every result. %s "+
 				"If the field only occasionally has a usable value, supply a default with ??.", e.Path, cause, action)
 			if unusable.Example != "" {
-				f = finding.Quoting(f, fmt.Sprintf(", such as %.60s", unusable.Example), "")
+				f = f.Quoting(fmt.Sprintf(", such as %.60s", unusable.Example), "")
 			}
 			found = append(found, f.At(p.Spec, e.Path).Keyed(e.Path, read.Name).In("name "+read.Name))
 		}

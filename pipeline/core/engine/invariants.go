@@ -46,7 +46,7 @@ type earlierPartition struct {
 //
 // The invariants are those of a worker that follows a broker, with a clock that does not go back. A backfill
 // (stream.Batch.Floor) and a client whose records end (Ended) override some values, as the comments on the fields say.
-func CheckInvariants(w *Worker, earlier *EarlierState) error {
+func (w *Worker) CheckInvariants(earlier *EarlierState) error {
 	if earlier.shards == nil {
 		earlier.shards = map[*shard]earlierShard{}
 		earlier.partitions = map[*partition]earlierPartition{}

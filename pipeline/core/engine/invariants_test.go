@@ -73,11 +73,11 @@ func TestEachInvariantCanFail(t *testing.T) {
 		s, p := w.firstSize().find(testkit.P0)
 		var earlier EarlierState
 		prepare(s, p)
-		if err := CheckInvariants(w, &earlier); err != nil {
+		if err := w.CheckInvariants(&earlier); err != nil {
 			t.Fatalf("before %q was broken: %v", says, err)
 		}
 		damage(s, p)
-		err := CheckInvariants(w, &earlier)
+		err := w.CheckInvariants(&earlier)
 		if want := fmt.Sprintf("the invariant %q is broken", says); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got the error %v, want one that says: %s", err, want)
 		}
@@ -255,7 +255,7 @@ func TestInvariantsOfRollupsAreChecked(t *testing.T) {
 	w := validWorker(t)
 	_, p := w.sizes[1].find(testkit.P1)
 	p.skipped.through = 61e9
-	err := CheckInvariants(w, &EarlierState{})
+	err := w.CheckInvariants(&EarlierState{})
 	want := fmt.Sprintf("in window size 1, at the clock time %d: partition %v: the invariant", validWorkerNow, p.ID)
 	if err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got the error %v, want one that says: %s", err, want)

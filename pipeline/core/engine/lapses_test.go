@@ -46,7 +46,7 @@ func TestValueLapsesAfterRestart(t *testing.T) {
 		must(m.start(t, false, hourly))
 		m.now = int64(c.silence)
 		must(m.run(20))
-		found := Symptoms(m.worker)
+		found := m.worker.Symptoms()
 		warns := len(found) == 1 && found[0].Code == finding.HeldValueLapsed && strings.Contains(found[0].Message, "x was 3")
 		if warns != c.warns || len(found) > 0 && !warns {
 			t.Errorf("%s: found %v", c.name, found)

@@ -228,7 +228,7 @@ func (g Gap) With(other Gap) Gap {
 // TakeGap returns the range of the windows that lack records because a partition was idle, and then forgets it. So it
 // covers only the records that were committed since the last call. The worker's owner uses it to suggest a repair of
 // these windows.
-func TakeGap(size *Size) Gap {
+func (size *Size) TakeGap() Gap {
 	gap := size.losses[Idle].gap
 	size.losses[Idle].gap = Gap{}
 	return gap

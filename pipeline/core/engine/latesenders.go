@@ -59,7 +59,7 @@ func (s *senders) merge(other *senders) {
 
 // MainSender returns the sender that has more of the late rows of a loss than any other, or "" if none certainly has. A
 // group is written like the key of its results. hasAll reports whether there is no other sender.
-func MainSender(l *Loss) (name string, hasAll bool) {
+func (l *Loss) MainSender() (name string, hasAll bool) {
 	var first, second senderCount
 	for _, c := range l.senders.counts {
 		if c.rows > first.rows {

@@ -30,7 +30,7 @@ func TestMainSender(t *testing.T) {
 		}
 		all.Add(&commit)
 
-		got, hasAll := MainSender(&all[Late])
+		got, hasAll := all[Late].MainSender()
 		for name, rows := range exact {
 			isBeaten := got != "" && name != got && rows >= exact[got]
 			isMissed := 3*rows > 2*all[Late].Rows && name != got

@@ -4,7 +4,6 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/records"
@@ -46,7 +45,7 @@ func TestPartitionWithDeadLettersWaitsForTheReplayOfAnother(t *testing.T) {
 	bad, replaying := both[0], both[1]
 	r.offerMessy(rand.New(rand.NewPCG(1, 1)), replaying, 5)
 	r.must(r.worker.Step())
-	r.must(engine.Flush(r.worker))
+	r.must(r.worker.Flush())
 	r.must(r.restart(false))
 	for range 20 {
 		r.stepWithLetter(bad)

@@ -30,7 +30,7 @@ const (
 )
 
 // IsLateness reports whether a reason is one of those of late records.
-func IsLateness(why Reason) bool {
+func (why Reason) IsLateness() bool {
 	return why == Late || why == Idle || why == Revisable || why == Unrevisable
 }
 
@@ -68,15 +68,15 @@ const (
 	graceBuckets        = 24
 )
 
-// WindowsOf returns the range of event time with the windows that lack the late records of a loss.
-func WindowsOf(l *Loss) Gap { return l.gap }
+// Windows returns the range of event time with the windows that lack the late records of a loss.
+func (l *Loss) Windows() Gap { return l.gap }
 
 // LongestDelay returns how long after its window had closed the latest row of a loss has arrived, in ns of event time. It
 // is 0 unless the rows were lost under Late.
-func LongestDelay(l *Loss) int64 { return l.mostGraceNeeded }
+func (l *Loss) LongestDelay() int64 { return l.mostGraceNeeded }
 
 // RowsClosedEarly returns how many rows of a loss are late only because a limit had shortened the default wait.
-func RowsClosedEarly(l *Loss) int64 { return l.closedEarly }
+func (l *Loss) RowsClosedEarly() int64 { return l.closedEarly }
 
 // Silence returns the longest time, in ns, that a partition was silent while the windows of the late records were
 // closed without it. The length is 0 if that never happened, and can be UnknownSilence or EmptySilence. alone reports
@@ -161,7 +161,7 @@ func (size *Size) addLosses(topic string, lost *Losses) {
 }
 
 // TakeLosses returns what each topic has lost in a window size since the last call.
-func TakeLosses(size *Size) map[string]*Losses {
+func (size *Size) TakeLosses() map[string]*Losses {
 	taken := size.newLosses
 	size.newLosses = nil
 	return taken

@@ -57,7 +57,7 @@ func (m *Matching) Add(other Matching) {
 func (m *Matching) IsSuspect() bool { return !m.Matched && m.Unmatched >= manyUnmatched }
 
 // TakeMatchings returns the state of each table that has been searched, with the rows since the last call.
-func TakeMatchings(w *Worker) (taken []Matching) {
+func (w *Worker) TakeMatchings() (taken []Matching) {
 	for _, m := range w.firstSize().matchings {
 		taken = append(taken, Matching{m.Lookup, m.Matched, m.Unmatched, slices.Clone(m.keys)})
 		m.Unmatched = 0
@@ -70,7 +70,7 @@ func unmatchedWarnings(w *Worker) (warnings []finding.Finding) {
 	for _, m := range w.firstSize().matchings {
 		if m.IsSuspect() {
 			f := m.Warning(w.firstSize().plan.Spec)
-			warnings = append(warnings, finding.Quoting(f, ", "+m.keys.describe(m.Lookup), lookedUpBy(m.Lookup)))
+			warnings = append(warnings, f.Quoting(", "+m.keys.describe(m.Lookup), lookedUpBy(m.Lookup)))
 		}
 	}
 	return warnings

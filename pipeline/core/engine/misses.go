@@ -226,7 +226,7 @@ func (size *Size) commitMisses(p *partition) {
 }
 
 // TakeMisses returns the misses that have been committed or replayed since the last call.
-func TakeMisses(w *Worker) []*Misses {
+func (w *Worker) TakeMisses() []*Misses {
 	first := w.firstSize()
 	taken := first.misses
 	first.misses = nil
@@ -241,7 +241,7 @@ func TakeMisses(w *Worker) []*Misses {
 
 // HasUncommittedMisses reports whether TakeMisses will have further misses after the next commits. Their windows carry the
 // warning already.
-func HasUncommittedMisses(w *Worker) bool {
+func (w *Worker) HasUncommittedMisses() bool {
 	for _, s := range w.firstSize().shards {
 		for _, p := range s.partitions {
 			if len(p.uncommitted.misses) > 0 {

@@ -15,12 +15,12 @@ import (
 // This file words the misses of lookups.
 
 // MissWarnings returns the warnings about the committed misses that TakeMisses has not taken.
-func MissWarnings(w *Worker) (warnings []finding.Finding) {
+func (w *Worker) MissWarnings() (warnings []finding.Finding) {
 	for _, m := range w.firstSize().misses {
 		for _, lack := range m.Lacks {
 			f := lack.Warning(w.firstSize().plan.Spec)
 			instead := "for " + words.Plural(lack.Rows, "record") + lookedUpBy(lack.Lookup) + "."
-			warnings = append(warnings, finding.Quoting(f, lack.records(), instead))
+			warnings = append(warnings, f.Quoting(lack.records(), instead))
 		}
 	}
 	return warnings

@@ -24,7 +24,7 @@ func (Ended) apply(size *Size) {
 
 // Flush commits all that waits in each window size, whether a commit is due or not, and then the partial results of
 // open windows that are due. One transaction may not have room for everything, so it goes on until one commits nothing.
-func Flush(w *Worker) error {
+func (w *Worker) Flush() error {
 	for _, size := range w.sizes {
 		for {
 			status, err := w.transact(size)
@@ -43,14 +43,14 @@ func Flush(w *Worker) error {
 }
 
 // Waiting returns the dead letters of a partition that wait for a commit. The worker must have the partition.
-func Waiting(w *Worker, id stream.Partition) []stream.DeadLetter {
+func (w *Worker) Waiting(id stream.Partition) []stream.DeadLetter {
 	_, p := w.firstSize().find(id)
 	return w.deadLetters(p)
 }
 
 // CommittedThrough returns the event time, in ns, up to which the windows that a partition feeds are final, or None if
 // no window is. It does not look at rollups. The worker must have the partition.
-func CommittedThrough(w *Worker, id stream.Partition) int64 {
+func (w *Worker) CommittedThrough(id stream.Partition) int64 {
 	s, _ := w.firstSize().find(id)
 	return s.committedThrough
 }

@@ -246,7 +246,7 @@ func (s *shard) wrotePartials(now int64) {
 // NextPartials returns the clock time at which the worker's next partial results are due if no more records arrive, or
 // math.MaxInt64 if it owes none. An offline run, whose clock is simulated, uses it to find the next time at which there
 // is something to do.
-func NextPartials(w *Worker) int64 {
+func (w *Worker) NextPartials() int64 {
 	next := int64(math.MaxInt64)
 	for _, size := range w.sizes {
 		for _, s := range size.shards {

@@ -204,7 +204,7 @@ func (p *partition) checkpoint(s *shard, committingThrough int64) checkpoint.Che
 	// Sections are encoded parts that only some pipelines need. One that is "" is not stored.
 	c.Sections[checkpoint.SectionCalendar] = checkpoint.CalendarMark(plan.Windows, committingThrough)
 	c.Sections[checkpoint.SectionIdentity] = plan.Sources[p.Source].IdentitySection
-	checkpoint.SetTables(&c, plan.Sources[p.Source].TableMarks)
+	c.SetTables(plan.Sources[p.Source].TableMarks)
 	c.Sections[checkpoint.SectionTopics] = s.topicsSection
 	c.Sections[checkpoint.SectionSnapshot] = p.snapshot.section(c.Replay)
 	c.Sections[checkpoint.SectionRevise] = checkpoint.ReviseSection(p.unrevised.all.From, p.unrevised.all.To)

@@ -28,7 +28,7 @@ type pausedShard struct {
 }
 
 // PauseShards makes a worker pause a shard for an error that concerns only this shard. Otherwise Step returns the error.
-func PauseShards(w *Worker) {
+func (w *Worker) PauseShards() {
 	for _, size := range w.sizes {
 		size.pausesShards = true
 	}

@@ -36,13 +36,13 @@ func TestBoundKeepsABatchThatBeginsBeforeIt(t *testing.T) {
 func TestPausedShardThroughRebalances(t *testing.T) {
 	c := &meddling{refusing: newRefusing(testkit.Compiled(t, seconds), stream.None, azimuth, elevation)}
 	w := NewWorker(c.plan, c, false)
-	PauseShards(w)
+	w.PauseShards()
 	var earlier EarlierState
 	run := func(wantPaused int) {
 		t.Helper()
 		for range 30 {
 			c.steps(t, w, 100*time.Millisecond)
-			if err := CheckInvariants(w, &earlier); err != nil {
+			if err := w.CheckInvariants(&earlier); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/tools/testsize"
-	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format/records"
@@ -72,12 +71,12 @@ func (r *rig) applyQuoted(rounds [][]quotedRecord, text func(quotedRecord) strin
 			}
 		}
 		r.must(r.worker.Step())
-		r.must(engine.Flush(r.worker))
+		r.must(r.worker.Flush())
 		r.now += 1e9
 		for range both {
 			r.must(r.worker.Step())
 		}
-		r.must(engine.Flush(r.worker))
+		r.must(r.worker.Flush())
 		if restarts && rng.IntN(2) == 0 {
 			r.must(r.restart(false))
 		}

@@ -10,7 +10,7 @@ import (
 // sample of a meter. After the upgrade, that meter would look new to the carry, and its first reading could count in full
 // as growth. So if the limit may have been reached, the carry no longer claims to have seen all series, as at a first start.
 func (s *shard) allowForRefusedSeries(p *partition, pos *checkpoint.Position) {
-	if s.keeper == nil || !s.plan.CountsFirstSamples() || !checkpoint.AdmitsMoreGroups(pos) {
+	if s.keeper == nil || !s.plan.CountsFirstSamples() || !pos.AdmitsMoreGroups() {
 		return
 	}
 	table := s.keeper.table

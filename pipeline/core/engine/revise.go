@@ -209,7 +209,7 @@ type Revision struct {
 }
 
 // Unrevised returns the shards that have unrevised windows, and for which a revision run may begin.
-func Unrevised(w *Worker) []ShardID {
+func (w *Worker) Unrevised() []ShardID {
 	var ids []ShardID
 	for i, size := range w.sizes {
 		for _, s := range size.shards {
@@ -231,12 +231,12 @@ func (s *shard) needsRevision() bool {
 func (w *Worker) shard(id ShardID) *shard { return w.sizes[id.Size].byName[id.Name] }
 
 // Owns reports whether the worker has a partition of a shard.
-func Owns(w *Worker, id ShardID) bool { return w.shard(id) != nil }
+func (w *Worker) Owns(id ShardID) bool { return w.shard(id) != nil }
 
 // BeginRevision returns the work of a revision run, unless the shard no longer needs one. The run has to ask for the end
 // offsets of the partitions after this call, so that it reads all late records that have come so far. A shard may have
 // only one run at a time.
-func BeginRevision(w *Worker, id ShardID) (r Revision, needed bool) {
+func (w *Worker) BeginRevision(id ShardID) (r Revision, needed bool) {
 	s := w.shard(id)
 	if !s.needsRevision() {
 		return Revision{}, false
@@ -258,7 +258,7 @@ func BeginRevision(w *Worker, id ShardID) (r Revision, needed bool) {
 
 // EndRevision notes that the shard's revision run has succeeded, so that only the windows of newer late records remain
 // unrevised. It is not called for a run that has failed.
-func EndRevision(w *Worker, id ShardID) {
+func (w *Worker) EndRevision(id ShardID) {
 	s := w.shard(id)
 	if s == nil {
 		return

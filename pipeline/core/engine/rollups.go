@@ -37,7 +37,7 @@ func (w *Worker) eventForSize(e Event, sizeIndex int) Event {
 		if len(pos.Rollups) > 0 {
 			own := *pos.Sizes()[sizeIndex]
 			switch {
-			case own.Added, own.Takeover != nil && checkpoint.ChangesFutureCheck(own.Takeover):
+			case own.Added, own.Takeover != nil && own.Takeover.ChangesFutureCheck():
 				// Long sizes raise their ticks, so only the shorter ones know when the recent records were read.
 				own.Checkpoint.Ticks = strictestTicks(pos.Sizes())
 			case own.Takeover != nil:

@@ -108,7 +108,7 @@ func (size *Size) tooManySamples(values int64, openWindows int) error {
 	return stream.Stopf("computing %s requires keeping %d values in %s, which exceeds the memory limit max_samples "+
 		"(%d values of 8 bytes).%s %s",
 		plan.ExactQuantiles(), values, words.Plural(openWindows, "open window"), plan.MaxSamples,
-		planner.LargestTopics(size.samplesByTopic()), planner.FewerExactQuantiles(plan))
+		planner.LargestTopics(size.samplesByTopic()), plan.FewerExactQuantiles())
 }
 
 // samplesByTopic returns how many values the open panes of each topic keep. Sessions have no panes.

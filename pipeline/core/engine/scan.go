@@ -27,14 +27,14 @@ type scan struct {
 
 // ScanFirst makes a worker under --until-end wait for a scan, unless its spec sets a grace period. The owner then has to
 // call TakeUnscanned after each step, and to pass all the records that it returns to NoteScanned before the next one.
-func ScanFirst(w *Worker) {
+func (w *Worker) ScanFirst() {
 	for _, size := range w.sizes {
 		size.scans = size.plan.Grace > size.plan.LeastGrace
 	}
 }
 
 // TakeUnscanned returns the offsets that have to be scanned now. No range is empty.
-func TakeUnscanned(w *Worker) map[stream.Partition]checkpoint.Range {
+func (w *Worker) TakeUnscanned() map[stream.Partition]checkpoint.Range {
 	if !w.firstSize().scans {
 		return nil
 	}
@@ -60,7 +60,7 @@ func (s *shard) awaitsScan(p *partition) bool {
 }
 
 // NoteScanned takes the next batch of a partition's scan. Only its offsets and event times are used.
-func NoteScanned(w *Worker, b *stream.Batch) {
+func (w *Worker) NoteScanned(b *stream.Batch) {
 	for _, size := range w.sizes {
 		if s, p := size.find(b.Partition); p != nil {
 			s.noteScanned(p, b, stream.Plus(w.now, size.plan.MaxFuture))
@@ -95,7 +95,7 @@ func (s *shard) noteScanned(p *partition, b *stream.Batch, timeLimit int64) {
 
 // AbandonScan notes that a scan has failed. The unread records can then have any event time, so a shard keeps its windows
 // open until it has read them all.
-func AbandonScan(w *Worker) {
+func (w *Worker) AbandonScan() {
 	for _, size := range w.sizes {
 		for _, s := range size.shards {
 			for _, p := range s.partitions {

@@ -10,12 +10,12 @@ import (
 // runToEnd reads what has arrived, as a run under --until-end does. It returns the most windows that were open at once.
 func (s *scene) runToEnd() (mostHeld int) {
 	s.restart(func(pos *checkpoint.Position) { pos.Stop = pos.End.High })
-	ScanFirst(s.worker)
+	s.worker.ScanFirst()
 	for s.step(); !s.worker.Finished(); s.step() {
-		for id, offsets := range TakeUnscanned(s.worker) {
+		for id, offsets := range s.worker.TakeUnscanned() {
 			for offset := offsets.From; offset < offsets.To; {
 				b := s.batch(id, offset)
-				NoteScanned(s.worker, b)
+				s.worker.NoteScanned(b)
 				offset = b.Next
 			}
 		}
@@ -62,10 +62,10 @@ func TestAScanHoldsNothingForSortedOrLateRecords(t *testing.T) {
 func TestNoRecordIsLateAfterAFailedScan(t *testing.T) {
 	s := newScene(t, "window: 1m", 1, slices.Repeat(history(), 2))
 	s.restart(func(pos *checkpoint.Position) { pos.Stop = pos.End.High })
-	ScanFirst(s.worker)
+	s.worker.ScanFirst()
 	s.step()
-	TakeUnscanned(s.worker)
-	AbandonScan(s.worker)
+	s.worker.TakeUnscanned()
+	s.worker.AbandonScan()
 	for !s.worker.Finished() {
 		s.step()
 	}

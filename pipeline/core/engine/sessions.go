@@ -237,7 +237,7 @@ func (*sessions) lastEnd(p *partition) int64 { return p.sessions.End() }
 
 // restore adds a newly assigned partition to the table, with what section has stored in its last checkpoint.
 func (k *sessions) restore(p *partition, pos checkpoint.Position) {
-	p.sessions = k.table.Add(&p.Panes, checkpoint.SessionsOf(&pos.Checkpoint))
+	p.sessions = k.table.Add(&p.Panes, pos.Checkpoint.Sessions())
 }
 
 func (*sessions) drop(p *partition) { p.sessions.Drop() }

@@ -80,7 +80,7 @@ func TestFloorsFitInACommit(t *testing.T) {
 	l.commit(0)
 	p := l.partition()
 	k := p.checkpoint(l.shard, l.shard.committedThrough)
-	if floors, size := len(checkpoint.SessionsOf(&k).Changes), len(k.Encode(p.offsets.applied)); floors < 32 || size > checkpoint.MaxMetadata/2 {
+	if floors, size := len(k.Sessions().Changes), len(k.Encode(p.offsets.applied)); floors < 32 || size > checkpoint.MaxMetadata/2 {
 		t.Errorf("%d floors in %d bytes", floors, size)
 	}
 	l.restart()

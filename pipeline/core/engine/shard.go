@@ -162,7 +162,7 @@ func (s *shard) restore(pos checkpoint.Position, now int64) {
 	s.unchanged.restore(&pos.Checkpoint)
 	s.history.restore(&pos.Checkpoint)
 	s.committedThrough = max(s.committedThrough, pos.Checkpoint.CommittedThrough)
-	if checkpoint.IsInLeadIn(&pos.Checkpoint) {
+	if pos.Checkpoint.IsInLeadIn() {
 		s.leadInThrough = max(s.leadInThrough, pos.Checkpoint.Skipped)
 	}
 	s.resetClosedThrough()
@@ -260,7 +260,7 @@ func (s *shard) newPartition(pos *checkpoint.Position, now int64) *partition {
 	if pos.Committed { // Otherwise the group has no commit, and pos.Offset is only where the partition begins.
 		p.lastCommit = knownCommit{offset: pos.Offset, metadata: pos.Metadata}
 	}
-	if checkpoint.PassesLostRecords(pos) {
+	if pos.PassesLostRecords() {
 		p.commitAgain()
 	}
 	// If there is nothing to read, the partition is caught up from the start.

@@ -13,7 +13,7 @@ import (
 // event time has not moved in a whole run goes by the others once they are ahead by idle, as if all were in one shard.
 
 // FollowedSinks tells a worker under --until-end which of its sinks are read by second stages.
-func FollowedSinks(w *Worker, sinks []string) {
+func (w *Worker) FollowedSinks(sinks []string) {
 	for _, size := range w.sizes {
 		size.followedSinks = sinks
 	}

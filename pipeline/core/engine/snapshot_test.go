@@ -152,7 +152,7 @@ func (r *rig) restart(accept bool) error {
 			pos.Fields, err = r.serde.Remember("t", pos.Carry.Table.Fields(0))
 		}
 		if s := pos.Snapshot; s != nil {
-			s.Fields, s.Quoted, err = records.RestoreLayout(r.serde, "t", s.Layout)
+			s.Fields, s.Quoted, err = r.serde.RestoreLayout("t", s.Layout)
 		}
 	}
 	if err != nil {
@@ -179,7 +179,7 @@ func (r *rig) Poll(req engine.Request) (engine.Fetch, error) {
 		r.paused[id] = slices.Contains(req.Pause, id)
 	}
 	for _, u := range req.Save {
-		pointer, links := u.Links(records.StoredLayout(r.serde, "t"), r.state.Extent(), r.now)
+		pointer, links := u.Links(r.serde.StoredLayout("t"), r.state.Extent(), r.now)
 		r.state.Append(links...)
 		f.Saved = append(f.Saved, engine.Saved{Upload: u, Pointer: pointer})
 	}
@@ -246,18 +246,18 @@ func (r *rig) round(rng *rand.Rand) {
 		r.offerMessy(rng, id, 1+rng.IntN(16))
 	}
 	r.must(r.worker.Step())
-	r.must(engine.Flush(r.worker))
+	r.must(r.worker.Flush())
 	r.now += 1e9
 	for range both {
 		r.must(r.worker.Step())
 	}
-	r.must(engine.Flush(r.worker))
+	r.must(r.worker.Flush())
 }
 
 func (r *rig) finish() {
 	r.fetch.Events = []engine.Event{engine.Ended{}}
 	r.must(r.worker.Step())
-	r.must(engine.Flush(r.worker))
+	r.must(r.worker.Flush())
 	r.account()
 }
 
@@ -433,7 +433,7 @@ func TestOnlySnapshotsNearMaxReplayDoNotWait(t *testing.T) {
 
 		r.offerMessy(rng, both[0], 150)
 		r.must(r.worker.Step())
-		r.must(engine.Flush(r.worker))
+		r.must(r.worker.Flush())
 		for range 3 {
 			r.must(r.worker.Step())
 		}

@@ -172,7 +172,7 @@ func (n *StageNews) addIgnored(topic string) {
 }
 
 // TakeStageNews returns what has happened since the last call.
-func TakeStageNews(w *Worker) StageNews {
+func (w *Worker) TakeStageNews() StageNews {
 	news := StageNews{Ignored: w.firstSize().news.Ignored} // All sizes ignore the same records.
 	for _, size := range w.sizes {
 		news.Skips = append(news.Skips, size.news.Skips...)

@@ -43,7 +43,7 @@ func (s *shard) awaitsResults() bool {
 }
 
 // AwaitsResults reports whether a first stage of any shard has open windows.
-func AwaitsResults(w *Worker) bool { return w.anyShard((*shard).awaitsResults) }
+func (w *Worker) AwaitsResults() bool { return w.anyShard((*shard).awaitsResults) }
 
 // closeByStages closes the windows of a shard that follows a first stage. The rules are those of any other shard,
 // except that a partition whose first stage is idle still limits the watermark to the time of its next possible result.

@@ -8,7 +8,7 @@ import (
 
 // EndSymptoms tells a worker that its input has ended, so that [Symptoms] includes the signs that were still waiting for
 // further samples.
-func EndSymptoms(w *Worker) {
+func (w *Worker) EndSymptoms() {
 	for _, size := range w.sizes {
 		size.observer.End()
 	}
@@ -16,7 +16,7 @@ func EndSymptoms(w *Worker) {
 
 // FinalSymptoms is [Symptoms] for a worker whose input has ended. It includes the signs that were still waiting for
 // further samples, and the warnings about source.expect and lookup tables.
-func FinalSymptoms(w *Worker) []finding.Finding {
-	EndSymptoms(w)
-	return slices.Concat(TakeUnexpected(w), MissWarnings(w), unmatchedWarnings(w), Symptoms(w))
+func (w *Worker) FinalSymptoms() []finding.Finding {
+	w.EndSymptoms()
+	return slices.Concat(w.TakeUnexpected(), w.MissWarnings(), unmatchedWarnings(w), w.Symptoms())
 }

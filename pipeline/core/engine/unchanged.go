@@ -18,7 +18,7 @@ type unchanged struct {
 
 // restore takes in the checkpoint of a partition that has just been assigned.
 func (u *unchanged) restore(c *checkpoint.Checkpoint) {
-	stored, _ := checkpoint.UnchangedOf(c)
+	stored, _ := c.Unchanged()
 	u.Merge(stored)
 	u.section = u.Section()
 }

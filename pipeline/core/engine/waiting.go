@@ -159,14 +159,14 @@ func (s *shard) noteShortening(limit WaitLimit, p *partition, longest int64) {
 }
 
 // TakeShortenings returns one example for each limit that has made a window size wait less since the last call.
-func TakeShortenings(size *Size) []Shortening {
+func (size *Size) TakeShortenings() []Shortening {
 	all := size.shortenings
 	size.shortenings = [waitLimits]Shortening{}
 	return slices.DeleteFunc(all[:], func(s Shortening) bool { return s.Topic == "" })
 }
 
 // WaitLess halves the time for which windows have waited in each size, so that the next step writes the oldest ones.
-func WaitLess(w *Worker) {
+func (w *Worker) WaitLess() {
 	for _, size := range w.sizes {
 		longest := int64(-1)
 		for _, s := range size.shards {
@@ -184,7 +184,7 @@ func WaitLess(w *Worker) {
 }
 
 // WaitFully undoes WaitLess.
-func WaitFully(w *Worker) {
+func (w *Worker) WaitFully() {
 	for _, size := range w.sizes {
 		if size.memoryWait != noLimit {
 			size.setMemoryWait(noLimit)

@@ -14,7 +14,7 @@ import (
 func (s *scene) expectShortenedBy(want ...WaitLimit) {
 	s.t.Helper()
 	var got []WaitLimit
-	for _, shortening := range TakeShortenings(s.worker.firstSize()) {
+	for _, shortening := range s.worker.firstSize().TakeShortenings() {
 		got = append(got, shortening.Limit)
 	}
 	if !slices.Equal(got, want) {
@@ -102,23 +102,23 @@ func TestTheDefaultWaitGivesWayToRetention(t *testing.T) {
 func TestTheDefaultWaitGivesWayToMemory(t *testing.T) {
 	s := newScene(t, "window: 10s", 1, producer(0, 0, 900, promptly))
 	s.runUntil(209)
-	WaitLess(s.worker)
+	s.worker.WaitLess()
 	s.runUntil(300)
 	s.expectWritten(140, 209)
 	s.expectWritten(200, 259)
 	s.expectShortenedBy(ByMemory)
 
 	for range 10 {
-		WaitLess(s.worker)
+		s.worker.WaitLess()
 		s.step()
 	}
 	s.runUntil(400)
 	s.expectWritten(350, 351)
-	if FootprintOf(s.worker).CanWaitLess {
+	if s.worker.Footprint().CanWaitLess {
 		t.Error("the worker offers to wait less than a second")
 	}
 
-	WaitFully(s.worker)
+	s.worker.WaitFully()
 	s.expectShortenedBy(ByMemory)
 	s.runUntil(700)
 	s.expectWritten(500, 620)
@@ -130,7 +130,7 @@ func TestTheFirstShortageHalvesTheDefaultWait(t *testing.T) {
 	behind := producer(1, -500, 400, func(time int64) int64 { return time + 500 })
 	s := newScene(t, "window: 10s", 2, producer(0, 0, 900, promptly), behind)
 	s.runUntil(200)
-	WaitLess(s.worker)
+	s.worker.WaitLess()
 	s.runUntil(700)
 	s.expectWritten(100, 100+500+60)
 }
@@ -138,10 +138,10 @@ func TestTheFirstShortageHalvesTheDefaultWait(t *testing.T) {
 func TestAWaitThatTheSpecSetsDoesNotGiveWayToMemory(t *testing.T) {
 	s := newScene(t, "window: {size: 10s, grace: 2m}, idle: 2m", 1, producer(0, 0, 400, promptly))
 	s.runUntil(200)
-	if FootprintOf(s.worker).CanWaitLess {
+	if s.worker.Footprint().CanWaitLess {
 		t.Error("the worker offers to wait less")
 	}
-	WaitLess(s.worker)
+	s.worker.WaitLess()
 	s.runUntil(400)
 	s.expectWritten(150, 270)
 	s.expectShortenedBy()

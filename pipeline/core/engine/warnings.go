@@ -91,7 +91,7 @@ func (s *shard) warn(p *partition, r warned.Range) {
 
 // ObserveWarnings makes a worker pass the warnings of its shortest windows to a function, whether these have results or not.
 // That includes the warnings of results which having or top leaves out, but not those that come with a position.
-func ObserveWarnings(w *Worker, observer func(warned.Range)) {
+func (w *Worker) ObserveWarnings(observer func(warned.Range)) {
 	w.firstSize().warningObserver = observer
 }
 

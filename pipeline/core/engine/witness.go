@@ -53,7 +53,7 @@ type witnessing struct {
 
 // SetWitness gives a witness to the first window size of a worker, before its first step. All spans must be known from the
 // beginning, as in a backfill, because the witness does not see records that are applied ahead of a waiting one (gate.go).
-func SetWitness(w *Worker, witness Witness) { w.firstSize().witness = &witnessing{Witness: witness} }
+func (w *Worker) SetWitness(witness Witness) { w.firstSize().witness = &witnessing{Witness: witness} }
 
 // applyWitnessed is applyRows for a size that has a witness.
 func (s *shard) applyWitnessed(p *partition, b *stream.Batch, from int, now int64) error {

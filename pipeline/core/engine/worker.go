@@ -148,7 +148,7 @@ func (w *Worker) anyShard(condition func(*shard) bool) bool {
 }
 
 // Sizes returns the window sizes of a worker: that of window, and then those of the rollups.
-func Sizes(w *Worker) []*Size { return w.sizes }
+func (w *Worker) Sizes() []*Size { return w.sizes }
 
 // Totals returns, for each partition, the outcomes of the offsets that this worker has committed.
 func (w *Worker) Totals() map[stream.Partition]Counts { return w.firstSize().Totals() }
@@ -168,4 +168,4 @@ func (w *Worker) Held() int {
 
 // Symptoms returns the signs found so far that the spec does not fit the counters and gauges which it reads. The list
 // only grows.
-func Symptoms(w *Worker) []finding.Finding { return w.firstSize().observer.Findings() }
+func (w *Worker) Symptoms() []finding.Finding { return w.firstSize().observer.Findings() }

@@ -19,7 +19,7 @@ import (
 // the array force has a result for each position, accel_x has one for all elements together, and accel_z has both.
 
 // HasArrays reports whether the setting fields of a source has an item with [:] or [*].
-func HasArrays(s *Source) bool { return len(s.arrays) > 0 }
+func (s *Source) HasArrays() bool { return len(s.arrays) > 0 }
 
 // splitArrays divides the items of fields into those that select single values, and those that select arrays.
 func splitArrays(all []selector) (values, arrays []selector) {
@@ -131,7 +131,7 @@ func (s *Source) listsArray(array string, e stream.Elementwise) bool {
 }
 
 // ListedArrays returns the fields of the arrays that a source names without a pattern.
-func ListedArrays(p *Plan, source int) (fields []stream.Field) {
+func (p *Plan) ListedArrays(source int) (fields []stream.Field) {
 	s := p.Sources[source]
 	for _, sel := range s.arrays {
 		if !sel.glob && !s.excludes(sel.text) {
@@ -143,9 +143,9 @@ func ListedArrays(p *Plan, source int) (fields []stream.Field) {
 
 // MustBeNumbers returns the paths that a schema must not have with another type than a number: those of Plan.Listed,
 // and those of ListedArrays, which end in [:] or [*] and stand for the elements.
-func MustBeNumbers(p *Plan, source int) []string {
+func (p *Plan) MustBeNumbers(source int) []string {
 	paths := p.Listed(source)
-	for _, f := range ListedArrays(p, source) {
+	for _, f := range p.ListedArrays(source) {
 		paths = append(paths, f.Path)
 	}
 	return paths
@@ -153,7 +153,7 @@ func MustBeNumbers(p *Plan, source int) []string {
 
 // OpensArray is Opens for an array in plain JSON. It reports whether the array has operations in the way e, although the
 // spec does not list it. A listed array has its column from the start, so it never joins.
-func OpensArray(p *Plan, source int, at string, inner bool, e stream.Elementwise) bool {
+func (p *Plan) OpensArray(source int, at string, inner bool, e stream.Elementwise) bool {
 	s := p.Sources[source]
 	if len(p.Operations) == 0 || !stream.CanJoin(at) {
 		return false
@@ -163,9 +163,9 @@ func OpensArray(p *Plan, source int, at string, inner bool, e stream.Elementwise
 
 // JoiningArrays returns the fields that join when a record of plain JSON has an array at a path. The key a.b and the
 // member b of the object a share their fields, and the decoder asks OpensArray which of the two counts.
-func JoiningArrays(p *Plan, source int, at string) (fields []stream.Field) {
+func (p *Plan) JoiningArrays(source int, at string) (fields []stream.Field) {
 	for _, e := range stream.Elementwises {
-		if OpensArray(p, source, at, false, e) || OpensArray(p, source, at, true, e) {
+		if p.OpensArray(source, at, false, e) || p.OpensArray(source, at, true, e) {
 			fields = append(fields, p.Sources[source].arrayField(stream.Field{}, at, e))
 		}
 	}
@@ -174,7 +174,7 @@ func JoiningArrays(p *Plan, source int, at string) (fields []stream.Field) {
 
 // mayTakeArray is mayTake for a field with Elements. It covers listed arrays too, and any spelling of a path in plain JSON.
 func (p *Plan) mayTakeArray(s *Source, f stream.Field) bool {
-	array := stream.ArrayOf(f)
+	array := f.ArrayPath()
 	if s.listsArray(array, f.Elements) {
 		return !s.excludes(array)
 	}
@@ -184,7 +184,7 @@ func (p *Plan) mayTakeArray(s *Source, f stream.Field) bool {
 var lastIndex = regexp.MustCompile(`\[([0-9]+)\]$`)
 
 // ExcludedElements returns the positions of an array that exclude_fields names, in ascending order.
-func ExcludedElements(s *Source, array string) (positions []int) {
+func (s *Source) ExcludedElements(array string) (positions []int) {
 	for _, sel := range s.leave {
 		index := lastIndex.FindStringSubmatch(sel.text)
 		if index == nil {

@@ -31,7 +31,7 @@ type Operand struct {
 
 // Operands returns the numbers that a computation reads. It is nil unless one of them is added or subtracted, and there is
 // another one.
-func Operands(c Computation) []Operand { return c.operands }
+func (c Computation) Operands() []Operand { return c.operands }
 
 // operandsOf finds the operands of an expression. slot is the function that the expression was compiled with.
 func operandsOf(tree *expression.Tree, checked *expression.Checked, slot func(expression.Read) int) (all []Operand) {

@@ -22,7 +22,7 @@ func (p *Plan) meansPi(s *Source, name string) bool {
 }
 
 // ConstantWarning returns a warning about a field that no record of a source has had, if it seems to mean a constant.
-func ConstantWarning(p *Plan, source int, f ReadField) []finding.Finding {
+func (p *Plan) ConstantWarning(source int, f ReadField) []finding.Finding {
 	if f.Optional || !p.meansPi(p.Sources[source], f.Name) {
 		return nil
 	}

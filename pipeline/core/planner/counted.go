@@ -10,7 +10,7 @@ import (
 
 // CountWarnings warns of calls such as count(level == "ERROR"), which also count the rows where the condition is false.
 // That is meant if another function has the same argument, as in count_if(slow) / count(slow).
-func CountWarnings(p *Plan) (found []finding.Finding) {
+func (p *Plan) CountWarnings() (found []finding.Finding) {
 	usedOtherwise := map[string]bool{}
 	for _, a := range p.Aggregates {
 		for _, c := range a.written {
@@ -44,7 +44,7 @@ func (p *Plan) countedCondition(arg *expression.Tree) string {
 	}
 	name, _ := arg.Field()
 	for _, s := range p.Sources {
-		tree := cmp.Or(Derivation(s, name), arg)
+		tree := cmp.Or(s.Derivation(name), arg)
 		checked, err := tree.Infer(s.scope, expression.Any)
 		if err == nil && checked.Type == expression.Boolean && !slices.ContainsFunc(PartsOf(tree.Root()), isNil) {
 			return root.String()

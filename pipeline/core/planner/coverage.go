@@ -71,9 +71,9 @@ func (p *Plan) NewCoverage(source int) *Coverage {
 			}
 		}
 	}
-	for _, f := range ListedArrays(p, source) {
-		c.listed[s.leafName(stream.ColumnPath(f))] = true
-		c.names[s.result(stream.ArrayOf(f)+"[0]")] = true // as add notes an array
+	for _, f := range p.ListedArrays(source) {
+		c.listed[s.leafName(f.ColumnPath())] = true
+		c.names[s.result(f.ArrayPath()+"[0]")] = true // as add notes an array
 	}
 	for _, n := range s.needs { // a number that where compares is a measurement like any other
 		if n.at != s.Spec.Path+".where" || n.form == stream.Boolean || n.form == stream.Text {
@@ -127,7 +127,7 @@ func (c *Coverage) Add(leaves []stream.Leaf, schema Numbers) {
 // isAmongNumbers reports whether a leaf is a numeric string in an array that is aggregated, and that has a real number in
 // the same record. leaves are those of that record.
 func (c *Coverage) isAmongNumbers(l stream.Leaf, leaves []stream.Leaf) bool {
-	if l.Kind != stream.LeafQuoted || !l.InArray() || !TakesQuoted(c.plan, c.source) {
+	if l.Kind != stream.LeafQuoted || !l.InArray() || !c.plan.TakesQuoted(c.source) {
 		return false
 	}
 	return slices.ContainsFunc(leaves, func(other stream.Leaf) bool {
@@ -137,7 +137,7 @@ func (c *Coverage) isAmongNumbers(l stream.Leaf, leaves []stream.Leaf) bool {
 
 // countsBesideNumbers reports whether a leaf is a numeric string that is aggregated if its field has real numbers too.
 func (c *Coverage) countsBesideNumbers(l stream.Leaf) bool {
-	return l.Kind == stream.LeafQuoted && !l.InArray() && TakesQuoted(c.plan, c.source)
+	return l.Kind == stream.LeafQuoted && !l.InArray() && c.plan.TakesQuoted(c.source)
 }
 
 func (c *Coverage) add(l stream.Leaf, taken bool) {
@@ -199,14 +199,14 @@ func (c *Coverage) takenOf(schema Numbers) func(stream.Leaf) bool {
 	fields, _ := c.plan.Take(c.index, schema) // whoever reads records reports the error
 	taken := map[string]bool{}
 	for _, f := range fields {
-		taken[c.source.leafName(stream.ColumnPath(f))] = true
+		taken[c.source.leafName(f.ColumnPath())] = true
 	}
 	return func(l stream.Leaf) bool { return taken[l.Name()] || c.listed[l.Name()] }
 }
 
 // opens reports whether a leaf of plain JSON is aggregated.
 func (c *Coverage) opens(l stream.Leaf) bool {
-	return c.listed[l.Name()] || stream.IsPlain(l, c.source.Spec.Booleans) && c.globTakes(l)
+	return c.listed[l.Name()] || l.IsPlain(c.source.Spec.Booleans) && c.globTakes(l)
 }
 
 // globTakes reports whether a glob or the default selection would take a plain number in the place of a leaf. It asks
@@ -226,7 +226,7 @@ func (c *Coverage) globTakes(l stream.Leaf) bool {
 	}
 	isInner := len(l.Steps) > 1
 	if isElement {
-		return slices.ContainsFunc(stream.Elementwises, func(e stream.Elementwise) bool { return OpensArray(c.plan, c.index, l.Name(), isInner, e) })
+		return slices.ContainsFunc(stream.Elementwises, func(e stream.Elementwise) bool { return c.plan.OpensArray(c.index, l.Name(), isInner, e) })
 	}
 	number, _ := c.plan.Opens(c.index, l.Name(), isInner)
 	return number

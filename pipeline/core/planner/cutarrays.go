@@ -21,12 +21,12 @@ type CutArray struct {
 }
 
 // HasElementGlobs reports whether a glob in the fields of a source selects elements of arrays.
-func HasElementGlobs(p *Plan, source int) bool {
+func (p *Plan) HasElementGlobs(source int) bool {
 	return slices.ContainsFunc(p.Sources[source].take, func(sel selector) bool { return sel.glob && element.MatchString(sel.text) })
 }
 
 // HasRanges reports whether the operations of a source apply to a range of elements, or to a glob with an index.
-func HasRanges(p *Plan, source int) bool {
+func (p *Plan) HasRanges(source int) bool {
 	s := p.Sources[source]
 	return len(p.Operations) > 0 && slices.ContainsFunc(s.take, s.isRange)
 }
@@ -38,7 +38,7 @@ func (s *Source) isRange(sel selector) bool {
 
 // CutArrays returns the arrays among the leaves of some records of which ranges take only some elements, the longest
 // first. An excluded element does not count as left out. schema is nil for plain JSON.
-func CutArrays(p *Plan, source int, topic string, schema Numbers, leaves []stream.Leaf) (cuts []CutArray) {
+func (p *Plan) CutArrays(source int, topic string, schema Numbers, leaves []stream.Leaf) (cuts []CutArray) {
 	s := p.Sources[source]
 	all := p.Listed(source)
 	if schema != nil {
@@ -76,7 +76,7 @@ func CutArrays(p *Plan, source int, topic string, schema Numbers, leaves []strea
 
 // CutNote returns the note about some arrays of a source. The advice keeps the ranges, since having, a later stage or a
 // consumer may read their results.
-func CutNote(p *Plan, source int, cuts []CutArray) finding.Finding {
+func (p *Plan) CutNote(source int, cuts []CutArray) finding.Finding {
 	const mostNamed = 5
 	var texts, wholes []string
 	for _, cut := range cuts {
@@ -88,7 +88,7 @@ func CutNote(p *Plan, source int, cuts []CutArray) finding.Finding {
 	remedy, args := "widen the range.", []any{words.List(texts, mostNamed)}
 	if len(wholes) > 0 {
 		remedy = "write %s, and remove the ranges whose results you no longer need. %s."
-		args = append(args, AdviseFields(p, source, wholes), WhenAll)
+		args = append(args, p.AdviseFields(source, wholes), WhenAll)
 	}
 	f := finding.New(finding.NumbersNotAggregated, "Some arrays have more elements than fields selects, so the results leave out %s. "+
 		"If you need these elements too, "+remedy, args...)

@@ -84,7 +84,7 @@ func (p *Plan) CheckReadable(b *stream.Batch) error {
 }
 
 // DismissedRows returns the first row of each record in a batch that the spec lists.
-func DismissedRows(p *Plan, b *stream.Batch) (rows []int) {
+func (p *Plan) DismissedRows(b *stream.Batch) (rows []int) {
 	listed := p.dismissed[b.Partition]
 	if len(listed) == 0 || len(b.Offsets) == 0 {
 		return nil
@@ -102,7 +102,7 @@ func DismissedRows(p *Plan, b *stream.Batch) (rows []int) {
 // CheckDismissed returns a warning if a batch has rows of records that the spec lists.
 func (p *Plan) CheckDismissed(b *stream.Batch) []finding.Finding {
 	var readable []string
-	for _, row := range DismissedRows(p, b) {
+	for _, row := range p.DismissedRows(b) {
 		readable = append(readable, PositionOf(b.Partition, b.Offsets[row]))
 	}
 	if len(readable) == 0 {

@@ -55,6 +55,6 @@ func (p *Plan) checkExport() (errs spec.Errors) {
 // that the table loses nothing by having only the column.
 func (p *Plan) isOwnBound(aggregate int) bool {
 	name := p.Spec.Aggregates[aggregate].Name
-	isBareCall := SoleFunction(p.Aggregates[aggregate]) == name
+	isBareCall := p.Aggregates[aggregate].SoleFunction() == name
 	return stream.IsBound(name) && (isBareCall || p.Spec.Window.Kind() == spec.KindSessions)
 }

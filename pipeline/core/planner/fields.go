@@ -143,14 +143,14 @@ func (p *Plan) takeArrays(s *Source, schema Numbers, results map[string]bool) (p
 // takesTop reports whether operations are computed of a number at the top.
 func (p *Plan) takesTop(s *Source, path string) bool {
 	yields := slices.Contains(reserved, path) && !s.lists(path) && p.aggregated(s, path)
-	isSelected := s.selects(path) || path == stream.CountField && TakesCount(p, s)
+	isSelected := s.selects(path) || path == stream.CountField && p.TakesCount(s)
 	return isSelected && !s.used(path) && !s.inTable(path) && !yields && !s.isExtra(path)
 }
 
 // TakesCount reports whether a source selects the field count only by default or by stars. It then does so outside
 // aggrun's own results (see stream.CountField), and only if no name of a result can clash, which would stop the pipeline.
 // This rule is not a part of selects, because stored hashes depend on that.
-func TakesCount(p *Plan, s *Source) bool {
+func (p *Plan) TakesCount(s *Source) bool {
 	const path = stream.CountField
 	isReached := s.takesAll() || slices.ContainsFunc(s.take, func(sel selector) bool { return sel.matches(path) })
 	if len(p.Operations) == 0 || !isReached || s.selects(path) || s.excludes(path) {
@@ -172,9 +172,9 @@ func TakesCount(p *Plan, s *Source) bool {
 
 // TakesQuoted reports whether a source aggregates numeric strings in fields that it does not list. OTLP has strings
 // only in labels, and a line of text has no types.
-func TakesQuoted(p *Plan, s *Source) bool {
+func (p *Plan) TakesQuoted(s *Source) bool {
 	hasFormat := s.Spec.Format == spec.FormatJSON || s.Spec.Format == spec.FormatInflux
-	return hasFormat && len(p.Operations) > 0 && SelectsUnlisted(s)
+	return hasFormat && len(p.Operations) > 0 && s.SelectsUnlisted()
 }
 
 // result is what all names of the field's results have in common.
@@ -199,7 +199,7 @@ func (p *Plan) aggregatedAs(field string) bool {
 
 // rename gives f its name outside the source. The name of an array's elements follows from that of the array.
 func (s *Source) rename(f stream.Field) stream.Field {
-	f.Path = stream.ArrayOf(f)
+	f.Path = f.ArrayPath()
 	f.Name = strings.TrimPrefix(f.Path, stream.Outer)
 	if to, ok := s.Spec.Map[f.Path]; ok {
 		f.Name = to
@@ -240,7 +240,7 @@ func (s *Source) selects(path string) bool {
 func (s *Source) takesAll() bool { return len(s.Spec.Fields) == 0 }
 
 // SelectsUnlisted reports whether a source has a glob or the default selection.
-func SelectsUnlisted(s *Source) bool { return s.takesAll() || s.hasGlobs() }
+func (s *Source) SelectsUnlisted() bool { return s.takesAll() || s.hasGlobs() }
 
 // hasGlobs reports whether an item of fields is a glob.
 func (s *Source) hasGlobs() bool {

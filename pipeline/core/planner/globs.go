@@ -21,7 +21,7 @@ const unnamed = "\ue000"
 // Mentioned returns the paths and globs by which either of two versions of a source selects or renames fields. The
 // globs are only those whose fields have operations in p. Unless e is NoElements, both stand for arrays that are
 // aggregated in the way e, and lack the [:] or [*].
-func Mentioned(p *Plan, source int, other *Plan, otherSource int, e stream.Elementwise) (paths, globs []string) {
+func (p *Plan) Mentioned(source int, other *Plan, otherSource int, e stream.Elementwise) (paths, globs []string) {
 	own := p.Sources[source]
 	items := func(s *Source) []selector {
 		if e == stream.NoElements {
@@ -39,7 +39,7 @@ func Mentioned(p *Plan, source int, other *Plan, otherSource int, e stream.Eleme
 			switch {
 			case sel.glob:
 				globs = append(globs, sel.text)
-			case isElement && e == stream.NoElements && HasArrays(s) && !HasElementGlobs(p, source):
+			case isElement && e == stream.NoElements && s.HasArrays() && !p.HasElementGlobs(source):
 				// It would be taken for a key that "*" matches.
 			default:
 				paths = append(paths, sel.text)
@@ -51,9 +51,9 @@ func Mentioned(p *Plan, source int, other *Plan, otherSource int, e stream.Eleme
 		losesSome := false
 		for _, example := range examplesOf(glob) {
 			if !slices.Contains(paths, example) { // A field that is mentioned by name is compared by itself.
-				takes := TakesUnlisted(p, source, example, e)
+				takes := p.TakesUnlisted(source, example, e)
 				takesSome = takesSome || takes
-				losesSome = losesSome || !takes && TakesUnlisted(other, otherSource, example, e)
+				losesSome = losesSome || !takes && other.TakesUnlisted(otherSource, example, e)
 			}
 		}
 		// If the source's own glob loses fields, the glob that excludes them stands for that loss.
@@ -65,10 +65,10 @@ func Mentioned(p *Plan, source int, other *Plan, otherSource int, e stream.Eleme
 
 // TakesUnlisted reports whether a number at a path has operations although the source does not list it. Unless e is
 // NoElements, it asks about an array there.
-func TakesUnlisted(p *Plan, source int, path string, e stream.Elementwise) bool {
+func (p *Plan) TakesUnlisted(source int, path string, e stream.Elementwise) bool {
 	isInner := strings.Contains(path, ".")
 	if e != stream.NoElements {
-		return OpensArray(p, source, path, isInner, e)
+		return p.OpensArray(source, path, isInner, e)
 	}
 	takes, _ := p.Opens(source, path, isInner)
 	return takes
@@ -112,7 +112,7 @@ func choicesFor(w string) (texts []string) {
 }
 
 // ResultGlob returns the glob for the names that an operation has for the fields of a glob, such as max_cpu_* for cpu-*.
-func ResultGlob(p *Plan, op, glob string) string {
+func (p *Plan) ResultGlob(op, glob string) string {
 	// The naming is applied to a field with this word in place of each wildcard, because it would replace a star.
 	const placeholder = "AggrunWildcard"
 	var wildcards []string

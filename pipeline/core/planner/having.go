@@ -210,7 +210,7 @@ func (p *Plan) fieldsInSpec() (bySource [][]stream.Field, complete bool) {
 		for _, path := range p.Listed(i) {
 			fields = append(fields, s.rename(stream.Field{Path: path}))
 		}
-		bySource = append(bySource, append(fields, ListedArrays(p, i)...))
+		bySource = append(bySource, append(fields, p.ListedArrays(i)...))
 		complete = complete && !s.takesAll() && !s.hasGlobs()
 	}
 	return bySource, complete

@@ -13,7 +13,7 @@ import (
 // would be a subtraction, so the hints there are items[*].qty and readings["rel-hum"].
 
 // InExpression returns how an expression of a source names the field at a path.
-func InExpression(s *Source, path string) string {
+func (s *Source) InExpression(path string) string {
 	first := leafAt(strings.ReplaceAll(path, stream.Every, "[0]"))
 	return withIndices(s.reference(first), anyIndex.FindAllString(path, -1))
 }
@@ -52,7 +52,7 @@ func (s *Source) nameAt(n fieldReference, path string) string {
 		path = renamed
 	}
 	if n.inAggregate() || n.read.Name != "" {
-		return InExpression(s, path)
+		return s.InExpression(path)
 	}
 	return path
 }
@@ -96,10 +96,10 @@ func throughArray(n fieldReference, known []Schema) string {
 
 // DidYouMeanField is DidYouMean for a name that may be in a setting or in an expression. prefix is what the spec has to
 // write before each known name, such as "$header.".
-func DidYouMeanField(s *Source, prefix, name string, known []string) string {
+func (s *Source) DidYouMeanField(prefix, name string, known []string) string {
 	near := spec.Suggest(name, known)
-	if near == "" || InExpression(s, prefix+near) == prefix+near {
+	if near == "" || s.InExpression(prefix+near) == prefix+near {
 		return DidYouMean(name, known)
 	}
-	return fmt.Sprintf(" (did you mean %s, which is %s in an expression?)", near, InExpression(s, prefix+near))
+	return fmt.Sprintf(" (did you mean %s, which is %s in an expression?)", near, s.InExpression(prefix+near))
 }

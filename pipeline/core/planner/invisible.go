@@ -13,7 +13,7 @@ import (
 
 // InvisibleNotes returns a note for each string in an expression that has a character which its author cannot see, such as
 // the no-break space of a name that was copied from a web page. An escape shows that the character is meant.
-func InvisibleNotes(p *Plan) (found []finding.Finding) {
+func (p *Plan) InvisibleNotes() (found []finding.Finding) {
 	for _, e := range expressionsOf(&p.Spec) {
 		for _, literal := range exprsyntax.Literals(*e.text) {
 			at := strings.IndexFunc(literal.Written, isPastedByMistake)
@@ -32,7 +32,7 @@ func InvisibleNotes(p *Plan) (found []finding.Finding) {
 		}
 	}
 	if spans := p.Spans; spans != nil {
-		found = append(found, InvisibleNotes(spans.End)...)
+		found = append(found, spans.End.InvisibleNotes()...)
 	}
 	return found
 }

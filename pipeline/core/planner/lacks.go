@@ -117,11 +117,11 @@ func (p *Plan) ChangeFrom(source int, old *Layout) (checkpoint.Difference, []str
 	if own != (checkpoint.Identity{}) {
 		own.Frame = p.Sources[source].frameAt(old.index)
 	}
-	return own.DifferenceFrom(old.source.identity), LacksAfter(p, source, old).Results
+	return own.DifferenceFrom(old.source.identity), p.LacksAfter(source, old).Results
 }
 
 // LacksAfter returns what a source would lack in a window that the version with a layout has begun.
-func LacksAfter(p *Plan, source int, old *Layout) checkpoint.Lacks {
+func (p *Plan) LacksAfter(source int, old *Layout) checkpoint.Lacks {
 	link := FirstLink(old.Stored(), shape.Description{Shape: old.plan.Shape(old.index)})
 	lacks, _ := p.lacksIn(source, link, []int64{0}) // fields whose names clash are refused at the start
 	return lacks
@@ -195,7 +195,7 @@ func (p *Plan) lacksIn(source int, link []byte, starts []int64) (lacks checkpoin
 	for _, start := range starts {
 		inherited[source] = t.Inherits(start)
 		// Few schemas have a field called count, so that alone is not worth a replay of every open month.
-		lacks.Narrow = lacks.Narrow || inherited[source].Narrow && TakesQuoted(p, p.Sources[source])
+		lacks.Narrow = lacks.Narrow || inherited[source].Narrow && p.TakesQuoted(p.Sources[source])
 		blanks := p.Blanks(inherited)
 		if blanks.lacksCheck(source) {
 			lacks.Unchecked = true

@@ -222,7 +222,7 @@ func (c *lastingChecker) trendOf(part expression.Part) (moves traits.Trend, obst
 			"few records. Give a call of %s a name under aggregates and use that name", name, operation)
 	}
 
-	function := SoleFunction(c.Aggregates[read.Index])
+	function := c.Aggregates[read.Index].SoleFunction()
 	switch {
 	case function == "":
 		return 0, fmt.Sprintf("Here, %s is a formula, which may both rise and fall. Use %s", name, lastingValues)

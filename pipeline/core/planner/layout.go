@@ -143,12 +143,12 @@ func (l *Layout) AddQuoted(path string) {
 
 // addArray adds a field with Elements. It shares its column with nothing else, because it has rules of its own.
 func (l *Layout) addArray(f stream.Field) {
-	array := stream.ArrayOf(f)
+	array := f.ArrayPath()
 	c := stream.Column{
-		Path:     stream.ColumnPath(f),
+		Path:     f.ColumnPath(),
 		Optional: !l.source.listsArray(array, f.Elements),
 		Booleans: l.source.Spec.Booleans,
-		Array:    &stream.ArrayRules{Elements: f.Elements, Excluded: ExcludedElements(l.source, array)},
+		Array:    &stream.ArrayRules{Elements: f.Elements, Excluded: l.source.ExcludedElements(array)},
 	}
 	addColumn := func(form stream.Form) int {
 		c.Form = form

@@ -10,13 +10,13 @@ import (
 // This file finds the calls of epoch from which a source derives its event time.
 
 // TimeLacksYear reports whether the event time of a source is read with a layout that has no year.
-func TimeLacksYear(s *Source) bool {
+func (s *Source) TimeLacksYear() bool {
 	return slices.ContainsFunc(s.timeLayouts(), func(l *timestring.Layout) bool { return !l.HasYear() })
 }
 
 // TimeIsFromEpoch reports whether the event time of a source is a number that is computed with epoch, and therefore a Unix
 // time. Any other number may be a date in digits, such as 20251217193405, to which a time zone applies.
-func TimeIsFromEpoch(s *Source) bool {
+func (s *Source) TimeIsFromEpoch() bool {
 	if i := s.TimeIndex(); i < 0 || s.Derived[i].Kind != expression.Number {
 		return false
 	}

@@ -52,7 +52,7 @@ func (p *Plan) ExactQuantiles() string {
 
 // FewerExactQuantiles says what to do if ExactQuantiles keep too many values in the plan's window. The text begins with
 // a capital letter, and lacks the last full stop.
-func FewerExactQuantiles(p *Plan) string {
+func (p *Plan) FewerExactQuantiles() string {
 	text := "Raise max_samples if the worker has the memory, or shorten the window"
 	if isRollup := p.Windows.Size != p.shortest.Size; isRollup {
 		text = fmt.Sprintf("Keep the quantiles for shorter windows, and compute the windows of %s in a second pipeline that has "+

@@ -113,7 +113,7 @@ func (s *Source) noColumn(l *Lookup, name string) string {
 			"define it under source.derive and use that name here"
 	}
 	columns := l.Spec.Table.Columns()
-	hint := DidYouMeanField(s, l.Spec.Name+".", name, columns)
+	hint := s.DidYouMeanField(l.Spec.Name+".", name, columns)
 	message := fmt.Sprintf("%s has no column %s%s. Its columns are %s", l.Spec.File, name, hint, words.List(columns, 12))
 	return words.Line(message + l.encodingHint())
 }

@@ -20,7 +20,7 @@ func (p *Plan) Sink(topic string) string { return p.sinkBy(p.Spec.Sink.Topic, to
 
 // HasSeveralSinks reports whether the sink of a plan depends on the source topic. Unlike OneSink, which decides whether
 // results are named after their source topic, it counts capture groups too.
-func HasSeveralSinks(p *Plan) bool { return p.Sink("") != p.Spec.Sink.Topic }
+func (p *Plan) HasSeveralSinks() bool { return p.Sink("") != p.Spec.Sink.Topic }
 
 // sinkBy fills in a template like sink.topic.
 func (p *Plan) sinkBy(template, topic string) string {
@@ -71,7 +71,7 @@ func (p *Plan) SourceOf(topic string) (int, bool) {
 }
 
 // SourceSpec returns the source with which a plan reads one of its topics.
-func SourceSpec(p *Plan, topic string) *spec.Source {
+func (p *Plan) SourceSpec(topic string) *spec.Source {
 	source, _ := p.SourceOf(topic)
 	return &p.Spec.Sources[source]
 }

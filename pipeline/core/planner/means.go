@@ -10,13 +10,13 @@ import (
 
 // AveragedMean returns a field of which the plan takes the mean, although it is a mean itself, or else "". The source
 // gets the field from the writer, which has the given results. If the specs do not name it, it is a pattern such as mean_*.
-func AveragedMean(p *Plan, source int, writer *Plan, results ResultFields) string {
+func (p *Plan) AveragedMean(source int, writer *Plan, results ResultFields) string {
 	for _, name := range p.averaged(source, results.All()) {
 		if i := slices.IndexFunc(writer.Aggregates, func(a aggregate) bool { return a.at == "aggregates."+name }); i >= 0 {
-			if SoleFunction(writer.Aggregates[i]) == "mean" {
+			if writer.Aggregates[i].SoleFunction() == "mean" {
 				return name
 			}
-		} else if op, _ := ResultOperation(writer, name); op == "mean" && results.MayCompute(name) {
+		} else if op, _ := writer.ResultOperation(name); op == "mean" && results.MayCompute(name) {
 			return name
 		}
 	}
@@ -46,8 +46,8 @@ func (p *Plan) averaged(source int, names []string) (paths []string) {
 		numbers = append(numbers, stream.Field{Path: name})
 	}
 	anyListed := func(path string) (stream.Field, bool) { return stream.Field{Path: path}, true }
-	for _, f := range slices.Concat(p.Select(source, numbers, anyListed), ListedArrays(p, source)) {
-		paths = append(paths, stream.ArrayOf(f))
+	for _, f := range slices.Concat(p.Select(source, numbers, anyListed), p.ListedArrays(source)) {
+		paths = append(paths, f.ArrayPath())
 	}
 	return paths
 }

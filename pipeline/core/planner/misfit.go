@@ -86,7 +86,7 @@ func (p *Plan) describeMisfit(s *Source, n fieldReference, typ string, known []S
 		return wrong + p.offers(n.path, known) + spec.AsList(n.name)
 	}
 	if _, fits, _ := describe(known, n.path+stream.Every, n.form); fits && n.inAggregate() {
-		return fmt.Sprintf("%s; write `%s[*]` for all its elements, or `%[2]s[0]` for the first", wrong, InExpression(s, n.name))
+		return fmt.Sprintf("%s; write `%s[*]` for all its elements, or `%[2]s[0]` for the first", wrong, s.InExpression(n.name))
 	}
 	if path := throughArray(n, known); path != "" && !stream.IsInside(path, n.path) {
 		return wrong + s.hint(n, path)

@@ -132,7 +132,7 @@ func (s *Source) unmatchedMissing(known []Schema) (all []fieldReference) {
 }
 
 // NamedInMissing returns the keys of source.missing that are not globs.
-func NamedInMissing(p *Plan, source int) (paths []string) {
+func (p *Plan) NamedInMissing(source int) (paths []string) {
 	for _, e := range p.Sources[source].missing {
 		if !e.fields.glob {
 			paths = append(paths, e.fields.text)
@@ -205,7 +205,7 @@ func (s *Source) asSent(slotOf func(expression.Read) int) func(expression.Read) 
 	return func(r expression.Read) int {
 		slot := slotOf(r)
 		if c, ok := s.findColumn(r.Name, formOf(r.Type)); ok && c.Slot == slot {
-			return stream.SentSlot(c)
+			return c.SentSlot()
 		}
 		return slot
 	}

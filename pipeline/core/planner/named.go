@@ -44,7 +44,7 @@ func (f ReadField) MayBeUnseenAs(path string, isBoolean bool) bool {
 }
 
 // ColumnOf returns a column that shows whether a row has a value for the field, or nil if there is none.
-func ColumnOf(f ReadField, columns []stream.Column) *stream.Column {
+func (f ReadField) ColumnOf(columns []stream.Column) *stream.Column {
 	at := slices.IndexFunc(columns, func(c stream.Column) bool { return c.Path == f.Path && c.Form == f.Form })
 	if at < 0 {
 		at = slices.IndexFunc(columns, func(c stream.Column) bool {
@@ -61,13 +61,13 @@ func ColumnOf(f ReadField, columns []stream.Column) *stream.Column {
 // A number of source.missing counts, because a sensor that writes -9999 has not vanished.
 func HasValue(b *stream.Batch, c *stream.Column, row int) bool {
 	if c.Form.InTexts() || stream.HasEvery(c.Path) {
-		return b.Texts[stream.SentSlot(*c)][row] != nil
+		return b.Texts[c.SentSlot()][row] != nil
 	}
-	return !math.IsNaN(b.Numbers[stream.SentSlot(*c)][row])
+	return !math.IsNaN(b.Numbers[c.SentSlot()][row])
 }
 
 // DependsOn reports whether the expression at a path of the spec reads a field, itself or through derived fields.
-func DependsOn(p *Plan, at string, f ReadField) bool {
+func (p *Plan) DependsOn(at string, f ReadField) bool {
 	return slices.ContainsFunc(p.Sources, func(s *Source) bool {
 		return p.hasPart(s, func(path string, part expression.Part) bool {
 			name, isName := part.Name()
@@ -75,7 +75,7 @@ func DependsOn(p *Plan, at string, f ReadField) bool {
 				return false
 			}
 			derived, isDerived := s.find(name)
-			return name == f.Path || s.path(name) == f.Path || isDerived && DependsOn(p, derived.at, f)
+			return name == f.Path || s.path(name) == f.Path || isDerived && p.DependsOn(derived.at, f)
 		})
 	})
 }

@@ -36,10 +36,10 @@ type Omission struct {
 }
 
 // AddsEach reports whether the advice of an omission adds an item with [:] to fields.
-func AddsEach(o Omission) bool { return o.addsEach }
+func (o Omission) AddsEach() bool { return o.addsEach }
 
 // Renames returns a sentence that says which results the advice of an omission renames, or "".
-func Renames(o Omission) string { return o.renames }
+func (o Omission) Renames() string { return o.renames }
 
 // News returns the numbers that are not aggregated and were not returned before, by concern, the
 // gravest first. A number comes again only if its concern has grown.

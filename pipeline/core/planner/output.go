@@ -109,11 +109,11 @@ func (p *Plan) groupName(i int) string {
 func (p *Plan) checkNames(out stream.Output) error {
 	from := p.takenWithAggregates()
 	arrays := map[string]stream.ResultField{}
-	for _, f := range stream.FieldsOf(out) {
+	for _, f := range out.ResultFields() {
 		if f.Operation == "" {
 			continue
 		}
-		if f.Of.Elements == stream.EachElement && WritesLines(p) {
+		if f.Of.Elements == stream.EachElement && p.WritesLines() {
 			arrays[f.Name] = f
 		}
 		if other, ok := from[f.Name]; ok {
@@ -149,9 +149,9 @@ func (p *Plan) nameClash(other string, f stream.ResultField, name string) error 
 }
 
 // WritesAvro reports whether the results are in Avro.
-func WritesAvro(p *Plan) bool {
+func (p *Plan) WritesAvro() bool {
 	return cmp.Or(p.Spec.Sink.Format, spec.FormatAvro) == spec.FormatAvro
 }
 
 // WritesLines reports whether the results are in line protocol.
-func WritesLines(p *Plan) bool { return p.Spec.Sink.Format == spec.FormatInflux }
+func (p *Plan) WritesLines() bool { return p.Spec.Sink.Format == spec.FormatInflux }

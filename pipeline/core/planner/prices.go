@@ -40,7 +40,7 @@ func (p *Plan) isDatedColumn(name string) bool {
 }
 
 // PriceWarnings returns the warnings about dated tables that distort the results of counters. They follow from the plan.
-func PriceWarnings(plan *Plan) (warnings []finding.Finding) {
+func (plan *Plan) PriceWarnings() (warnings []finding.Finding) {
 	for _, source := range plan.Sources {
 		for _, l := range source.Lookups {
 			if l.Mispricing != "" {

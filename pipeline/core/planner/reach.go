@@ -34,7 +34,7 @@ func (p *Plan) Opens(source int, at string, inner bool) (number, inside bool) {
 		number = p.takesTop(s, at)
 	}
 	// format.NewFields lists an array as wave[*], so a number with such a name could not be told from one.
-	looksLikeArray := HasArrays(s) && stream.HasEvery(at)
+	looksLikeArray := s.HasArrays() && stream.HasEvery(at)
 	return number && !s.lists(at) && !looksLikeArray, inside
 }
 

@@ -137,7 +137,7 @@ func (d *sourceCompiler) finish(o expression.Options) {
 	for i, in := range d.instances {
 		if in.lookup == nil {
 			d.instances[i].expr = in.checked.Compile(slot, o)
-			d.instances[i].operands = operandsOf(Derivation(d.Source, in.name), in.checked, slot)
+			d.instances[i].operands = operandsOf(d.Source.Derivation(in.name), in.checked, slot)
 		}
 	}
 	if i := d.TimeIndex(); i >= 0 {
@@ -190,7 +190,7 @@ func (d *sourceCompiler) placeGroups(groups []GroupColumn) {
 		if g := &groups[i]; g.derived.name != "" {
 			g.Slot, g.Rest = d.slotOf(g.derived), d.slotOf(use{g.derived.name, expression.Rest})
 		} else if c, ok := d.findColumn(g.path, stream.Key); ok && !g.entries {
-			g.Slot = stream.SentSlot(c)
+			g.Slot = c.SentSlot()
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 // UnsafeToRepair names the settings and the functions of a plan that are not known to be safe in a backfill which nobody has
 // reviewed. Their tables have the decisions.
-func UnsafeToRepair(p *Plan) []string {
+func (p *Plan) UnsafeToRepair() []string {
 	used := slices.Clone(p.Operations)
 	for i := range p.Calls {
 		if fn, isInSpec := functions.Lookup(p.FunctionOf(i)); isInSpec {

@@ -17,7 +17,7 @@ func TestUnsafeToRepair(t *testing.T) {
 		"window: 1h, operations: [mean, rate], aggregates: {a: rate(x) + delta(y)}":                              {"rate", "delta"},
 		"window: {session: 1h}, aggregates: {energy: integral(x)}":                                               {"window: session 1h max 1d", "integral"},
 	} {
-		if got := UnsafeToRepair(planOf(t, "source: in, "+settings)); !slices.Equal(got, want) {
+		if got := planOf(t, "source: in, "+settings).UnsafeToRepair(); !slices.Equal(got, want) {
 			t.Errorf("%s is unsafe in %q, want %q", settings, got, want)
 		}
 	}
@@ -26,7 +26,7 @@ func TestUnsafeToRepair(t *testing.T) {
 func TestAFunctionWithoutADecisionIsUnsafe(t *testing.T) {
 	plan := planOf(t, "source: in, window: 1h, operations: [sum]")
 	plan.Operations = append(plan.Operations, functions.Function{Name: "added", Kind: functions.Moments})
-	if got := UnsafeToRepair(plan); !slices.Equal(got, []string{"added"}) {
+	if got := plan.UnsafeToRepair(); !slices.Equal(got, []string{"added"}) {
 		t.Errorf("the unsafe functions are %q, want only the added one", got)
 	}
 }

@@ -42,11 +42,11 @@ const allTags = "tags"
 // returns the fields that the records of a source can have, or nil if that is not known.
 func (p *Plan) ResultFields(topic string, inputs func(source int) []string) ResultFields {
 	r := ResultFields{Names: slices.Clone(reserved)}
-	isLine := WritesLines(p)
+	isLine := p.WritesLines()
 	if isLine {
 		r.Names = []string{spec.OwnTime, "window_size", "count", allTags}
 	}
-	for _, f := range stream.FieldsOf(p.NamesOf(nil)) {
+	for _, f := range p.NamesOf(nil).ResultFields() {
 		if f.Aggregate != nil && f.Aggregate.List {
 			r.Lists = append(r.Lists, f.Name)
 		}
@@ -95,7 +95,7 @@ func (p *Plan) mayFeed(source int, topic string) bool {
 // arrayResults returns the names and patterns of the results of the arrays that a source aggregates in the way e.
 func (p *Plan) arrayResults(source int, e stream.Elementwise) (names []string) {
 	s := p.Sources[source]
-	fields := slices.DeleteFunc(ListedArrays(p, source), func(f stream.Field) bool { return f.Elements != e })
+	fields := slices.DeleteFunc(p.ListedArrays(source), func(f stream.Field) bool { return f.Elements != e })
 	for _, path := range sortedKeys(s.Spec.Map) { // The results of a renamed array do not look like the glob that takes it.
 		if f := s.arrayField(stream.Field{}, path, e); p.mayTakeArray(s, f) {
 			fields = append(fields, f)
@@ -118,11 +118,11 @@ func (p *Plan) arrayResults(source int, e stream.Elementwise) (names []string) {
 // isArrayResult reports whether a name can be that of a result of [:], or of one of its elements.
 func (p *Plan) isArrayResult(name string) bool {
 	array, _, _ := strings.Cut(name, "[")
-	return MatchArrayResults(p)(array)
+	return p.MatchArrayResults()(array)
 }
 
 // MatchArrayResults returns a function that reports whether a name can be that of a result of [:].
-func MatchArrayResults(p *Plan) func(name string) bool {
+func (p *Plan) MatchArrayResults() func(name string) bool {
 	var patterns []string
 	for source := range p.Sources {
 		patterns = append(patterns, p.arrayResults(source, stream.EachElement)...)
@@ -133,7 +133,7 @@ func MatchArrayResults(p *Plan) func(name string) bool {
 // ResultOperation returns the operation that a field of a stored result is named after, or "". That includes an element in
 // line protocol, whose position comes last whatever sink.fields says, as in wave_each_mean_2. isArray says that the name is
 // like that of a whole result of [:]. Unlike in MatchArrayResults, the spec need not select the array any more.
-func ResultOperation(p *Plan, name string) (op string, isArray bool) {
+func (p *Plan) ResultOperation(name string) (op string, isArray bool) {
 	split := func(name string) (string, bool) {
 		op, field := p.Naming.Split(name, p.Spec.Operations)
 		_, isArray := arrayfield.CutName(field)
@@ -166,7 +166,7 @@ func (p *Plan) operationResults(source int, inputs []string) (names []string) {
 			fields = append(fields, s.rename(stream.Field{Path: path}))
 		}
 	}
-	results := stream.FieldsOf(p.NamesOf([][]stream.Field{fields}))
+	results := p.NamesOf([][]stream.Field{fields}).ResultFields()
 	for _, op := range p.Operations {
 		for _, f := range results {
 			if f.Operation == op.Name && f.Of.Elements == stream.NoElements {
@@ -199,7 +199,7 @@ func (p *Plan) resultPatterns(op, glob string) []string {
 	// The dots beside ** are not in every path that it matches.
 	begin := strings.TrimSuffix(glob[:strings.IndexAny(glob, stream.GlobCharacters)], ".")
 	end := strings.TrimPrefix(glob[strings.LastIndexAny(glob, `*?]\`)+1:], ".")
-	patterns := []string{ResultGlob(p, op, begin+"*"+end)}
+	patterns := []string{p.ResultGlob(op, begin+"*"+end)}
 
 	// A result has its default name if the one that sink.fields would give it is taken.
 	for _, name := range sortedKeys(p.Naming.Taken) {

@@ -40,7 +40,7 @@ func (s *Source) RowValues() []RowValue {
 	}
 	for _, c := range s.columns {
 		if c.Form == stream.Key && s.identifiesRows(c.Path) {
-			c.Slot = stream.SentSlot(c)
+			c.Slot = c.SentSlot()
 		}
 		if c.Path != stream.FieldNames && c.Path != spec.OwnTime {
 			add(s.ShownName(c.Path), c)

@@ -60,7 +60,7 @@ func (p *Plan) checkTimestamps() (errs spec.Errors) {
 	}
 	for i, a := range p.Spec.Aggregates {
 		// Load gives sessions these aggregates, and the timestamps are written in their place.
-		isOfSession := p.Spec.Window.Kind() == spec.KindSessions && SoleFunction(p.Aggregates[i]) == a.Name
+		isOfSession := p.Spec.Window.Kind() == spec.KindSessions && p.Aggregates[i].SoleFunction() == a.Name
 		if stream.IsBound(a.Name) && !isOfSession {
 			errs = append(errs, p.Spec.Errorf("aggregates."+a.Name, "this name is already used by sink.timestamps. "+
 				"Remove or rename the aggregate"))

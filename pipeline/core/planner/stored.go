@@ -142,14 +142,14 @@ func (p *Plan) readLayout(source int, link []byte) (l storedLayout, err error) {
 		l.fields = append(l.fields, f)
 		isSelected := d.Selection == s.identity.Fields || s.mayTake(f.Path)
 		if f.Path == stream.CountField && !s.selects(f.Path) { // A name may clash under the same selection.
-			isSelected = TakesCount(p, s)
+			isSelected = p.TakesCount(s)
 		}
 		_, isDerived := s.find(f.Path)
 		switch {
 		case len(p.Operations) == 0 || !isSelected:
 		case f.Doc != placeOfQuoted:
 			l.taken = append(l.taken, s.rename(f))
-		case TakesQuoted(p, s) && !s.lists(f.Path) && !isDerived:
+		case p.TakesQuoted(s) && !s.lists(f.Path) && !isDerived:
 			l.quoted = append(l.quoted, f.Path)
 		}
 	}
@@ -160,15 +160,15 @@ func (p *Plan) readLayout(source int, link []byte) (l storedLayout, err error) {
 func (p *Plan) Shape(source int) shape.Shape {
 	s := p.Sources[source]
 	own := shape.Shape{Kinds: p.Kinds, Rests: tellsApart(p.Kinds), Derived: len(s.fields), Selection: s.identity.Fields, MinSample: p.Spec.StoredMinSample()}
-	own.Wide = TakesQuoted(p, s) || TakesCount(p, s)
-	own.WithoutCount = own.Wide && !TakesCount(p, s)
+	own.Wide = p.TakesQuoted(s) || p.TakesCount(s)
+	own.WithoutCount = own.Wide && !p.TakesCount(s)
 	if p.Carries {
 		own.MaxGap = p.MaxGap
 	}
 	for i, in := range p.Inputs {
 		own.Inputs = append(own.Inputs, shape.Input{Meaning: s.Inputs[i].meaning, Kinds: in.Kinds, Rests: in.rests})
 	}
-	return shape.WithArrays(own, HasArrays(s))
+	return shape.WithArrays(own, s.HasArrays())
 }
 
 // Translate matches the accumulators of a source's snapshot with those of this process. link is its first link,

@@ -33,7 +33,7 @@ func TestStoredTableMarks(t *testing.T) {
 	}
 
 	k := checkpoint.Checkpoint{Largest: 1_780_000_000e9, CommittedThrough: june2025}
-	checkpoint.SetTables(&k, plan.Sources[0].TableMarks)
+	k.SetTables(plan.Sources[0].TableMarks)
 	const storedValues = "36addc352b257f72"
 	if got := fmt.Sprintf("%x", k.Sections[checkpoint.SectionValues]); got != storedValues {
 		t.Errorf("a commit stores the values %q, want %q", got, storedValues)

@@ -54,7 +54,7 @@ func (p *Plan) checkTaken(source int, schemas func(source int) []Schema) (errs, 
 
 // reference returns the field that an item of fields names without a glob. at is the path of the item in the spec.
 func (sel selector) reference(at string) fieldReference {
-	return fieldReference{path: stream.ColumnPath(sel.field()), form: stream.Number, name: sel.field().Path, at: at, listed: true}
+	return fieldReference{path: sel.field().ColumnPath(), form: stream.Number, name: sel.field().Path, at: at, listed: true}
 }
 
 // field returns a field whose Path is the text of an item with its [:] or [*].

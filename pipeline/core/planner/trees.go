@@ -21,8 +21,8 @@ func Parser(w spec.Window) expression.Parser {
 
 func (p *Plan) parser() expression.Parser { return Parser(p.Spec.Window) }
 
-// FilterOf returns the tree of the source's where, or nil if it has none.
-func FilterOf(s *Source) *expression.Tree {
+// WhereTree returns the tree of the source's where, or nil if it has none.
+func (s *Source) WhereTree() *expression.Tree {
 	if s.where == nil {
 		return nil
 	}
@@ -30,19 +30,19 @@ func FilterOf(s *Source) *expression.Tree {
 }
 
 // Derivation returns the tree of a field in the source's derive, or nil for any other name.
-func Derivation(s *Source, name string) *expression.Tree {
+func (s *Source) Derivation(name string) *expression.Tree {
 	d, _ := s.find(name)
 	return d.tree
 }
 
-// TreeOf returns the tree of having or of top.by.
-func TreeOf(e *ResultExpression) *expression.Tree { return e.tree }
+// Tree returns the tree of having or of top.by.
+func (e *ResultExpression) Tree() *expression.Tree { return e.tree }
 
-// FormulaOf returns the tree of an aggregate, and the calls that it reads under their keys.
-func FormulaOf(a aggregate) (*expression.Tree, []*expression.Call) { return a.tree, a.written }
+// Formula returns the tree of an aggregate, and the calls that it reads under their keys.
+func (a aggregate) Formula() (*expression.Tree, []*expression.Call) { return a.tree, a.written }
 
 // SoleFunction returns the function of an aggregate that is one call and nothing else, and "" for a formula.
-func SoleFunction(a aggregate) string {
+func (a aggregate) SoleFunction() string {
 	if _, isCall := a.tree.Root().Name(); !isCall {
 		return ""
 	}

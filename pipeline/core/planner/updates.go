@@ -46,7 +46,7 @@ func (p *Plan) Companion() *Plan {
 
 // Encoding is a hash of all that changes the record of a result beside its names and values.
 func (p *Plan) Encoding() uint32 {
-	return checkpoint.ResultVersion(checkpoint.Fingerprint{}, p.Spec.Sink)
+	return checkpoint.Fingerprint{}.ResultVersion(p.Spec.Sink)
 }
 
 // AllowsRevise reports whether updates.revise could be added to the spec.

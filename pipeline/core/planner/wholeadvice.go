@@ -62,7 +62,7 @@ func (c *Coverage) excludesElements(l stream.Leaf) bool {
 	array, _ := FlatArray(l)
 	span := l.Steps[len(array.Steps)]
 	isOutside := func(position int) bool { return position < span.From || position >= span.To }
-	return len(slices.DeleteFunc(ExcludedElements(c.source, array.Name()), isOutside)) == span.To-span.From
+	return len(slices.DeleteFunc(c.source.ExcludedElements(array.Name()), isOutside)) == span.To-span.From
 }
 
 // wholeArray returns the field that would stand for the array of a place, which has [*] only if a glob has chosen that.
@@ -73,7 +73,7 @@ func (c *Coverage) wholeArray(at *place) (f stream.Field, ok bool) {
 		return f, false
 	}
 	way := stream.EachElement
-	if OpensArray(c.plan, c.index, array.Name(), len(array.Steps) > 1, stream.AllElements) {
+	if c.plan.OpensArray(c.index, array.Name(), len(array.Steps) > 1, stream.AllElements) {
 		way = stream.AllElements
 	}
 	f = c.source.arrayField(stream.Field{}, array.Name(), way)
@@ -86,7 +86,7 @@ func (c *Coverage) arrayItem(at *place) string {
 	if !ok || !nameable(at.leaf) || !c.listable(at) || c.harms(at) {
 		return ""
 	}
-	if single := c.byName[stream.ArrayOf(f)]; single != nil && single.kinds != 1<<stream.LeafNull {
+	if single := c.byName[f.ArrayPath()]; single != nil && single.kinds != 1<<stream.LeafNull {
 		return ""
 	}
 	return f.Path
@@ -98,7 +98,7 @@ func (c *Coverage) arrayGlob(at *place) string {
 	if !ok || c.globTakes(at.leaf) || at.has(stream.LeafDecimal, stream.LeafMixed, stream.LeafQuoted, stream.LeafTime) {
 		return ""
 	}
-	return ArrayGlob(c.plan, c.index, at.leaf)
+	return c.plan.ArrayGlob(c.index, at.leaf)
 }
 
 // arrayGlobs counts the places that each glob would take. It leaves out a glob if the results of one of its arrays
@@ -111,7 +111,7 @@ func (c *Coverage) arrayGlobs(places []*place) map[string]int {
 			_, ok := c.wholeArray(at)
 			name := c.source.result(array.Name())
 			if !ok || names[name] {
-				globs[ArrayGlob(c.plan, c.index, at.leaf)] = -len(places)
+				globs[c.plan.ArrayGlob(c.index, at.leaf)] = -len(places)
 			}
 			names[name] = true
 			globs[c.arrayGlob(at)]++
@@ -123,7 +123,7 @@ func (c *Coverage) arrayGlobs(places []*place) map[string]int {
 
 // ArrayGlob returns a glob with [:] that takes the array of a leaf, or "" if the spec cannot have one. It is made from the
 // source's own glob for such a number, if there is one, so that it selects nothing which the user has left out.
-func ArrayGlob(p *Plan, source int, l stream.Leaf) string {
+func (p *Plan) ArrayGlob(source int, l stream.Leaf) string {
 	array, isFlat := FlatArray(l)
 	if !isFlat || p.seriesOperation() != "" || !stream.CanJoin(array.Name()) || p.Sources[source].readsOtherArray(l) {
 		return ""
@@ -155,7 +155,7 @@ func (s *Source) readsOtherArray(l stream.Leaf) bool {
 }
 
 // AdviseFields returns the advice to add some items to the fields of a source.
-func AdviseFields(p *Plan, source int, items []string) advice.Advice {
+func (p *Plan) AdviseFields(source int, items []string) advice.Advice {
 	return p.Spec.Advise(additions{source: p.Sources[source], fields: items}.edits()...)
 }
 

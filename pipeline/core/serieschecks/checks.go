@@ -172,7 +172,7 @@ func (s *Shard) report(a *argument, code finding.Code, topic string, values []st
 	}
 	f := finding.New(code, "In topic %s, %s %s. %s", topic, subject, d.symptom, d.cure).
 		Keyed(a.Text).On(topic).At(o.plan.Spec, a.At)
-	f = finding.Quoting(f, subject+" "+d.symptom, a.Text+" shows a problem. "+f.Headline()+" (`--format text` shows the samples)")
+	f = f.Quoting(subject+" "+d.symptom, a.Text+" shows a problem. "+f.Headline()+" (`--format text` shows the samples)")
 	if advised := o.plan.Spec.Advise(d.edits...); !advised.IsZero() {
 		f.Message += " " + advised.String()
 		f = f.Advising(advised)

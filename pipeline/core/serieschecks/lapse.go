@@ -55,7 +55,7 @@ func (o *Observer) reportLapse() {
 		}
 		f = finding.New(finding.HeldValueLapsed, "%s If the source reports only changes, write %s.", f.Message, o.plan.Spec.Advise(edits...))
 	}
-	f = finding.Quoting(f, o.lapse, "A series had no sample for longer than the default max_gap, and the results leave it out from then on.")
+	f = f.Quoting(o.lapse, "A series had no sample for longer than the default max_gap, and the results leave it out from then on.")
 	o.found = append(o.found, f.Keyed().At(o.plan.Spec, "max_gap"))
 	o.lapse = ""
 }

@@ -18,7 +18,7 @@ func IsTumbling(p *planner.Plan) bool {
 // HasTimeField reports whether a reader takes the event time of the results in a topic from one of their fields, instead of
 // the middle of their window. The time of a line of line protocol is the middle too.
 func HasTimeField(reader *planner.Plan, topic string) bool {
-	field := planner.SourceSpec(reader, topic).Time
+	field := reader.SourceSpec(topic).Time
 	return field != nil && field.Field != spec.OwnTime
 }
 

@@ -77,7 +77,7 @@ func (r *reading) shardsOf(link Link, ids []stream.Partition, checkpoints checkp
 		}
 		shard := shards[len(shards)-1]
 		if size.ByPartition() {
-			shard.resultName = stream.ShardName(id)
+			shard.resultName = id.ShardName()
 		}
 		beginsTopic := id.ID == 0 || size.ByPartition()
 		if beginsTopic {
@@ -163,7 +163,7 @@ func (s *Shard) add(w stream.Windows, stored *checkpoint.Checkpoint, offset int6
 	// The offsets of a shard can be split over several commits, and the latest one counts.
 	s.CommittedThrough = max(s.CommittedThrough, stored.CommittedThrough)
 	s.history.Merge(stored.SinkHistory())
-	s.writesAfter = max(s.writesAfter, checkpoint.WritesAfter(stored))
+	s.writesAfter = max(s.writesAfter, stored.WritesAfter())
 	if checkpoint.OwesResults(w, stored, offset) {
 		s.hasOpenWindow = true
 		s.waitFor(OpenWindow)

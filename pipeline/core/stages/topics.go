@@ -71,7 +71,7 @@ func hiddenTopics(link Link, shards []*Shard, checkpoints checkpoints) int {
 	committed := map[string]bool{}
 	for id, stored := range checkpoints {
 		committed[id.Topic] = true
-		if checkpoint.NamesSameTopics(stored, link.Size().Settings) {
+		if stored.NamesSameTopics(link.Size().Settings) {
 			read = max(read, stored.SinkHistory().Topics)
 		}
 	}

@@ -61,15 +61,15 @@ func OfElements(array Field, e Elementwise) Field {
 	return array
 }
 
-// ArrayOf returns the path of the array that a field stands for, or the field's own path if it is a single value.
-func ArrayOf(f Field) string { return strings.TrimSuffix(f.Path, suffixes[f.Elements].path) }
+// ArrayPath returns the path of the array that a field stands for, or the field's own path if it is a single value.
+func (f Field) ArrayPath() string { return strings.TrimSuffix(f.Path, suffixes[f.Elements].path) }
 
 // ColumnPath returns the path of the column that a field is read into, which for an array ends in Every.
-func ColumnPath(f Field) string {
+func (f Field) ColumnPath() string {
 	if f.Elements == NoElements {
 		return f.Path
 	}
-	return ArrayOf(f) + Every
+	return f.ArrayPath() + Every
 }
 
 // ArrayRules says how the column of a Field with Elements is filled.
@@ -91,7 +91,7 @@ type ArrayResult struct {
 }
 
 // ArrayAt returns the array that a result has in the place of Fields[source][i], or nil if that is null.
-func ArrayAt(r *Result, source, i int) []float64 {
+func (r *Result) ArrayAt(source, i int) []float64 {
 	at, found := slices.BinarySearchFunc(r.Arrays, i, func(a ArrayResult, i int) int {
 		return cmp.Or(cmp.Compare(a.Source, source), cmp.Compare(a.Index, i))
 	})
@@ -101,9 +101,9 @@ func ArrayAt(r *Result, source, i int) []float64 {
 	return r.Arrays[at].Values
 }
 
-// ArraysOf says which values of the results of an output are arrays, at the indexes of Result.Fields. It has nil for a
+// Arrays says which values of the results of an output are arrays, at the indexes of Result.Fields. It has nil for a
 // source without any.
-func ArraysOf(out Output) [][]bool {
+func (out Output) Arrays() [][]bool {
 	bySource := make([][]bool, len(out.Sources))
 	for source, fields := range out.Sources {
 		if !slices.ContainsFunc(fields, func(f Field) bool { return f.Elements == EachElement }) {

@@ -125,7 +125,7 @@ func SplitChecked(columns []Column) (needed, checked []Column) {
 }
 
 // SetMistyped notes that a row has a value which a Checked column cannot take.
-func SetMistyped(b *Batch, c *Column, row int) {
+func (b *Batch) SetMistyped(c *Column, row int) {
 	b.Numbers[c.Mistyped][row] = 1
 	if c.Form.InTexts() || HasEvery(c.Path) {
 		b.Texts[c.Slot][row] = nil

@@ -72,7 +72,7 @@ func FitsResult(number float64, text []byte, to KeyType) bool {
 }
 
 // Fits reports whether Convert keeps a group value. Null fits every type.
-func Fits(v GroupValue, to KeyType) bool {
+func (v GroupValue) Fits(to KeyType) bool {
 	var room [9]byte
 	return v == nil || to == KeyText || Convert(room[:0], v, to) != nil
 }

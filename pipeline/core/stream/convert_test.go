@@ -29,7 +29,7 @@ func inAllTypes(t *testing.T, convert func(KeyType) GroupValue, fits func(KeyTyp
 func TestConvertGroups(t *testing.T) {
 	f := func(v GroupValue, want string) {
 		t.Helper()
-		got := inAllTypes(t, func(typ KeyType) GroupValue { return Convert(nil, v, typ) }, func(typ KeyType) bool { return Fits(v, typ) })
+		got := inAllTypes(t, func(typ KeyType) GroupValue { return Convert(nil, v, typ) }, func(typ KeyType) bool { return v.Fits(typ) })
 		if got != want {
 			t.Errorf("%s gives %s, want %s", v.AppendJSON(nil), got, want)
 		}
@@ -74,7 +74,7 @@ func TestConvertResults(t *testing.T) {
 func TestMissingValuesFitEveryType(t *testing.T) {
 	for _, typ := range allTypes {
 		staysNull := Convert(nil, nil, typ) == nil && ConvertResult(nil, math.NaN(), nil, typ) == nil
-		if !staysNull || !Fits(nil, typ) || !FitsResult(math.NaN(), nil, typ) {
+		if !staysNull || !GroupValue(nil).Fits(typ) || !FitsResult(math.NaN(), nil, typ) {
 			t.Errorf("a missing value does not stay missing without a warning as %c", typ)
 		}
 	}

@@ -11,9 +11,9 @@ type ResultField struct {
 	Source    int   // the source of that field
 }
 
-// FieldsOf lists the groups, the timestamps, the results of operations and the aggregates of an output, in this order.
+// ResultFields lists the groups, the timestamps, the results of operations and the aggregates of an output, in this order.
 // It leaves out time, window_size and count, which every result has, and the status of an update.
-func FieldsOf(out Output) (all []ResultField) {
+func (out Output) ResultFields() (all []ResultField) {
 	for _, g := range out.Group {
 		all = append(all, ResultField{Name: g.Name, Group: &g})
 	}
@@ -28,7 +28,7 @@ func FieldsOf(out Output) (all []ResultField) {
 		}
 	}
 	for _, a := range out.Aggregates {
-		if !IsTimestamp(out, a) {
+		if !out.IsTimestamp(a) {
 			all = append(all, ResultField{Name: a.Name, Aggregate: &a})
 		}
 	}
@@ -37,6 +37,6 @@ func FieldsOf(out Output) (all []ResultField) {
 
 // IsTimestamp reports whether an aggregate is a bound of a session that is left out, because a timestamp of the same
 // name is written instead.
-func IsTimestamp(out Output, a Aggregate) bool {
+func (out Output) IsTimestamp(a Aggregate) bool {
 	return out.Timestamps && IsBound(a.Name)
 }

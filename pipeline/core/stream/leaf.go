@@ -44,7 +44,7 @@ const (
 func (l Leaf) IsNumber() bool { return l.Kind < LeafWord }
 
 // IsPlain reports whether globs take a leaf of its kind. booleans is the setting of the source.
-func IsPlain(l Leaf, booleans bool) bool {
+func (l Leaf) IsPlain(booleans bool) bool {
 	return l.Kind == LeafPlain || l.Kind == LeafBoolean && booleans
 }
 

@@ -17,7 +17,7 @@ type MissingRule struct {
 const NoCopy = -1
 
 // SentSlot returns the slot that has the values of a column as they were sent, as far as they are kept.
-func SentSlot(c Column) int {
+func (c Column) SentSlot() int {
 	if c.Missing == nil || c.Missing.Sent == NoCopy {
 		return c.Slot
 	}

@@ -16,8 +16,8 @@ func NewResultID(sink, key string, closes int64, size float64) ResultID {
 	return ResultID{sink, key, closes / 1e6, wholeMicros(size)}
 }
 
-// IDOf returns the id of a result.
-func IDOf(r *Result) ResultID {
+// ID returns the id of a result.
+func (r *Result) ID() ResultID {
 	return NewResultID(r.Sink, r.Key, r.Closes(), float64(r.End-r.Start)/1e9)
 }
 

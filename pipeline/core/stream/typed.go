@@ -21,8 +21,8 @@ type Typing struct {
 	Aggregates []KeyType
 }
 
-// TypingOf returns the Typing of an output.
-func TypingOf(out Output) Typing {
+// Typing returns the Typing of an output.
+func (out Output) Typing() Typing {
 	t := Typing{Fields: make([][]KeyType, len(out.Sources))}
 	if len(out.Types) == 0 {
 		return t
@@ -33,7 +33,7 @@ func TypingOf(out Output) Typing {
 	for source, fields := range out.Sources {
 		count := len(fields) * len(out.Operations)
 		for i := range count {
-			t.Fields[source] = withType(t.Fields[source], count, i, out.Types[OperationName(out, source, i)])
+			t.Fields[source] = withType(t.Fields[source], count, i, out.Types[out.OperationName(source, i)])
 		}
 	}
 	for i, a := range out.Aggregates {
@@ -55,7 +55,7 @@ func withType(types []KeyType, length, i int, typ KeyType) []KeyType {
 }
 
 // OperationName returns the name of the value Result.Fields[source][i].
-func OperationName(out Output, source, i int) string {
+func (out Output) OperationName(source, i int) string {
 	operations := len(out.Operations)
 	return out.Naming.Of(out.Operations[i%operations].Name, out.Sources[source][i/operations].Name)
 }
@@ -77,14 +77,14 @@ type Misfit struct {
 // AppendMisfits appends the values of a result that do not fit. t must be the Typing of out.
 func (t Typing) AppendMisfits(dst []Misfit, out *Output, r *Result) []Misfit {
 	for i, typ := range t.Group {
-		if typ != 0 && !Fits(r.Group[i], typ) {
+		if typ != 0 && !r.Group[i].Fits(typ) {
 			dst = append(dst, Misfit{out.Group[i].Name, r.Group[i]})
 		}
 	}
 	for source, values := range r.Fields {
 		for i, typ := range t.Fields[source] {
 			if typ != 0 && i < len(values) && !FitsResult(values[i], nil, typ) {
-				dst = append(dst, Misfit{OperationName(*out, source, i), AppendKeyNumber(nil, values[i])})
+				dst = append(dst, Misfit{out.OperationName(source, i), AppendKeyNumber(nil, values[i])})
 			}
 		}
 	}

@@ -4,7 +4,7 @@ import "testing"
 
 func TestEveryWarningHasACause(t *testing.T) {
 	for w := range KnownWarnings.Each() {
-		if CauseOf(w) == "" {
+		if w.Cause() == "" {
 			t.Errorf("the warning %s has no cause", w)
 		}
 	}

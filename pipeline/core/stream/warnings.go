@@ -120,8 +120,8 @@ var aliases = []struct {
 	{SampleOutdated, BadRecords, "a series holds a sample from before a record that could not be read"},
 }
 
-// CauseOf returns why windows carry a single warning, as a clause that can follow "because".
-func CauseOf(w Warnings) string {
+// Cause returns why windows carry a single warning, as a clause that can follow "because".
+func (w Warnings) Cause() string {
 	for _, alias := range aliases {
 		if alias.warning == w {
 			return alias.cause

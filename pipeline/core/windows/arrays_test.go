@@ -133,7 +133,7 @@ func TestEachPositionEqualsItsElement(t *testing.T) {
 				}
 			}
 			for op, fn := range operations {
-				array := stream.ArrayAt(&got, 0, len(operations)+op)
+				array := got.ArrayAt(0, len(operations)+op)
 				if len(array) != length {
 					t.Fatalf("round %d: %s has %d positions, want %d", round, fn.Name, len(array), length)
 				}
@@ -334,10 +334,10 @@ func TestLargeResultsLoseTheirLongestArrays(t *testing.T) {
 		result := &f.closeAll(wave, "short[*]")[0]
 		var kept []string
 		for op, fn := range plan.Operations {
-			if stream.ArrayAt(result, 0, op) != nil {
+			if result.ArrayAt(0, op) != nil {
 				kept = append(kept, fn.Name)
 			}
-			if len(stream.ArrayAt(result, 0, len(plan.Operations)+op)) != 3 {
+			if len(result.ArrayAt(0, len(plan.Operations)+op)) != 3 {
 				t.Errorf("%s, %d elements: %s of the short array is left out", c.format, len(c.long), fn.Name)
 			}
 		}

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
 
@@ -81,7 +80,7 @@ func (em *emitter) measureArrays(r *stream.Result, fields [][]stream.Field, exac
 		a.field = fields[a.Source][a.Index/operations].Name
 		keyBytes := em.elementKeyBytes(&a)
 		a.bytes = len(a.Values) * (keyBytes + em.mostNumberBytes())
-		if exact && !planner.WritesAvro(em.plan) {
+		if exact && !em.plan.WritesAvro() {
 			a.bytes = bytesAsText(a.Values, keyBytes)
 		}
 		a.bytes += em.nameBytes(a.operation, a.field)
@@ -93,7 +92,7 @@ func (em *emitter) measureArrays(r *stream.Result, fields [][]stream.Field, exac
 
 // mostNumberBytes returns the most bytes that a number takes in the sink.
 func (em *emitter) mostNumberBytes() int {
-	if planner.WritesAvro(em.plan) {
+	if em.plan.WritesAvro() {
 		return 8
 	}
 	return maxNumberBytes
@@ -102,7 +101,7 @@ func (em *emitter) mostNumberBytes() int {
 // nameBytes returns about how many bytes an operation of a field takes beside its value.
 func (em *emitter) nameBytes(operation int, field string) int {
 	const punctuation = 4
-	if planner.WritesAvro(em.plan) {
+	if em.plan.WritesAvro() {
 		return punctuation
 	}
 	fieldBytes := len(field) + 3*(len(field)-utf8.RuneCountInString(field)) // A letter of another script becomes its number.
@@ -112,7 +111,7 @@ func (em *emitter) nameBytes(operation int, field string) int {
 // elementKeyBytes returns the most that each element of an array takes beside its number. That is 0 except in line
 // protocol, where it has a key such as mean_wave_each_12=, in which some characters need a backslash.
 func (em *emitter) elementKeyBytes(a *sizedArray) int {
-	if !planner.WritesLines(em.plan) {
+	if !em.plan.WritesLines() {
 		return 0
 	}
 	name := em.plan.Naming.Of(em.plan.Operations[a.operation].Name, a.field)

@@ -44,7 +44,7 @@ func (s *Store) markNarrow(e Emission, partitions []*Panes) {
 	inh := &s.emitter.inheritance
 	for source, inherited := range inh.bySource {
 		isNew := func(f stream.Field) bool {
-			isCount := f.Path == stream.CountField && planner.TakesCount(s.plan, s.plan.Sources[source])
+			isCount := f.Path == stream.CountField && s.plan.TakesCount(s.plan.Sources[source])
 			hadStrings := func(p *Panes) bool { return p.Source == source && p.hadStrings.has(f.Input) }
 			return f.Elements == stream.NoElements && (isCount || slices.ContainsFunc(partitions, hadStrings))
 		}

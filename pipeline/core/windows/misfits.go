@@ -72,7 +72,7 @@ func (c *fitChecker) checkTypes(r *stream.Result, fields [][]stream.Field) {
 	if c.typing.Fields == nil || !slices.EqualFunc(c.fields, fields, isSameList) {
 		c.fields = slices.Clone(fields)
 		c.out = c.plan.NamesOf(fields)
-		c.typing = stream.TypingOf(c.out)
+		c.typing = c.out.Typing()
 		c.typeTwins()
 	}
 	c.misfits = c.typing.AppendMisfits(c.misfits[:0], &c.out, r)

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/functions"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/state"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
@@ -104,7 +103,7 @@ func (s *Store) Encode(w *state.Writer, p *Panes, fields []stream.Field) {
 		for i := range pn.states {
 			gs := &pn.states[i]
 			s.encodeState(w, gs, min(s.tables.width(gs), maxWidth))
-			if planner.HasArrays(s.plan.Sources[p.Source]) {
+			if s.plan.Sources[p.Source].HasArrays() {
 				s.encodeArrays(w, gs)
 			}
 		}

@@ -11,7 +11,6 @@ import (
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/state"
-	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -126,10 +125,10 @@ func TestArraysAcrossChangedSpecs(t *testing.T) {
 		next := old.restarted(t, planOf("wave[*] wave[:]", "median sum"))
 		next.add(t, 0, []testkit.Event{waveAt(0, 10, 20, 30)}, "v0", wave)
 		result := &next.closeAll("v0", wave)[0]
-		if got := stream.ArrayAt(result, 0, 3); !slices.Equal(got, sums) || result.Fields[0][1] != sums[0]+sums[1]+sums[2] {
+		if got := result.ArrayAt(0, 3); !slices.Equal(got, sums) || result.Fields[0][1] != sums[0]+sums[1]+sums[2] {
 			t.Errorf("%d records: the sums are %v and %v, want %v and their total", records, got, result.Fields[0][1], sums)
 		}
-		if stream.ArrayAt(result, 0, 2) != nil || !missing(result.Fields[0][0]) {
+		if result.ArrayAt(0, 2) != nil || !missing(result.Fields[0][0]) {
 			t.Errorf("%d records: the medians have values, although they lack the first records: %v", records, result)
 		}
 

@@ -116,7 +116,7 @@ func LayoutOf(plan *planner.Plan, output *stream.Output) Layout {
 			expected.Sources[source] = slices.Concat(fields, plan.Select(source, nil, asNumber))
 		}
 	}
-	for _, f := range stream.FieldsOf(expected) {
+	for _, f := range expected.ResultFields() {
 		switch {
 		case f.Of.Elements == stream.EachElement:
 			l.add(f.Name, Doubles)
@@ -179,7 +179,7 @@ func (l Layout) ColumnOf(field string) (c Column, isKnown bool) {
 	if typ, ok := l.types[field]; ok {
 		return Column{ColumnName(field), typ}, true
 	}
-	op, _ := planner.ResultOperation(l.plan, field)
+	op, _ := l.plan.ResultOperation(field)
 	if op == "" {
 		return Column{ColumnName(field), Text}, false
 	}
@@ -195,12 +195,12 @@ func (l Layout) ColumnOf(field string) (c Column, isKnown bool) {
 func ColumnFor(l Layout, field string, value []byte) (c Column, isKnown bool) {
 	c, isKnown = l.ColumnOf(field)
 	_, isForeseen := l.types[field]
-	_, mayBeArray := planner.ResultOperation(l.plan, field)
+	_, mayBeArray := l.plan.ResultOperation(field)
 	isArray := bytes.HasPrefix(value, []byte("["))
 	if isForeseen || !mayBeArray || value != nil && !isArray {
 		return c, isKnown
 	}
-	selectsArrays := slices.ContainsFunc(l.plan.Sources, planner.HasArrays)
+	selectsArrays := slices.ContainsFunc(l.plan.Sources, (*planner.Source).HasArrays)
 	if isArray {
 		c.Type = Doubles
 	} else if selectsArrays {
@@ -246,5 +246,5 @@ func typeOfAggregate(plan *planner.Plan, a stream.Aggregate) string {
 	if a.Strings || !a.Numbers || followsField && lacksSchema {
 		return Text
 	}
-	return typeOfFunction(planner.SoleFunction(plan.Aggregates[i])) // A formula over counts can give a fraction.
+	return typeOfFunction(plan.Aggregates[i].SoleFunction()) // A formula over counts can give a fraction.
 }

@@ -26,7 +26,7 @@ type Encoder struct {
 	dating     format.Dating
 	timestamps bool
 	typing     stream.Typing
-	arrays     [][]bool // as stream.ArraysOf returns them
+	arrays     [][]bool // as Output.Arrays returns them
 }
 
 // NewEncoder makes an encoder for the schema with that id. SinkSchema must have
@@ -35,9 +35,9 @@ func NewEncoder(schemaID int32, out stream.Output, nulls spec.Nulls) *Encoder {
 	e := &Encoder{id: schemaID, aggregates: slices.Clone(out.Aggregates), nan: nulls == spec.NullsNaN}
 	e.dating = format.DatingOf(out)
 	e.timestamps = out.Timestamps
-	e.typing = stream.TypingOf(out)
-	e.arrays = stream.ArraysOf(out)
-	isSpecial := func(a stream.Aggregate) bool { return a.Strings || a.List || stream.IsTimestamp(out, a) }
+	e.typing = out.Typing()
+	e.arrays = out.Arrays()
+	isSpecial := func(a stream.Aggregate) bool { return a.Strings || a.List || out.IsTimestamp(a) }
 	e.allDoubles = e.typing.Aggregates == nil && !slices.ContainsFunc(e.aggregates, isSpecial)
 	for _, g := range out.Group {
 		e.group, e.maps = append(e.group, groupBranches(g)), append(e.maps, g.Entries)
@@ -103,7 +103,7 @@ func (e *Encoder) appendOneByOne(dst []byte, r *stream.Result, source int, value
 		v := format.OperationAt(values, e.empty, i)
 		switch typ := stream.TypeAt(e.typing.Fields[source], i); {
 		case arrays != nil && arrays[i]:
-			dst = appendArray(dst, stream.ArrayAt(r, source, i))
+			dst = appendArray(dst, r.ArrayAt(source, i))
 		case typ != 0:
 			dst = appendTypedResult(dst, v, nil, typ)
 		default:

@@ -75,7 +75,7 @@ func SinkSchema(topic string, sink spec.Sink, out stream.Output) (*format.Schema
 	}
 	for _, a := range out.Aggregates {
 		switch {
-		case stream.IsTimestamp(out, a):
+		case out.IsTimestamp(a):
 		case a.List:
 			r.Fields = append(r.Fields, listField(a, out.Types[a.Name]))
 		default:

@@ -191,7 +191,7 @@ func (d *decoder) match() (news format.NewFields) {
 		d.isResult = d.isResult || isField && k.marksResult
 	}
 	if d.isResult {
-		news = format.WithoutCount(news)
+		news = news.WithoutCount()
 	}
 	if d.measurement != nil {
 		d.measurement.found = inMeasurement

@@ -30,7 +30,7 @@ type encoder struct {
 func EncoderOf(r format.Results) format.Encoder {
 	e := &encoder{measurement: measurementOf(r), tags: newTagWriter(r.Output, r.Sink.NamedBy()), empty: r.Empty}
 	e.dating = format.DatingOf(r.Output)
-	e.typing = stream.TypingOf(r.Output)
+	e.typing = r.Output.Typing()
 	for _, fields := range r.Output.Sources {
 		var keys []string
 		for _, f := range fields {

@@ -192,7 +192,7 @@ func (d *Decoder) record(t *format.Cursor, body []byte) error {
 	news := d.scanner.News()
 	isResult := d.results.isResult(values)
 	if isResult {
-		news = format.WithoutCount(news)
+		news = format.NewFields(news).WithoutCount()
 	}
 	if len(news) > 0 {
 		return format.NewFields(slices.Clone(news))

@@ -19,14 +19,14 @@ type Encoder struct {
 	dating     format.Dating
 	timestamps bool
 	typing     stream.Typing
-	arrays     [][]bool // as stream.ArraysOf returns them
+	arrays     [][]bool // as Output.Arrays returns them
 }
 
 // NewEncoder makes an encoder for the results that out describes. A result may have
 // fewer fields than out; the others are written with the values in operations.
 func NewEncoder(out stream.Output, operations []float64) *Encoder {
-	e := &Encoder{empty: operations, dating: format.DatingOf(out), timestamps: out.Timestamps, typing: stream.TypingOf(out)}
-	e.arrays = stream.ArraysOf(out)
+	e := &Encoder{empty: operations, dating: format.DatingOf(out), timestamps: out.Timestamps, typing: out.Typing()}
+	e.arrays = out.Arrays()
 	key := func(name string) string { return `,"` + name + `":` }
 	for _, g := range out.Group {
 		e.groups = append(e.groups, key(g.Name))
@@ -41,7 +41,7 @@ func NewEncoder(out stream.Output, operations []float64) *Encoder {
 		e.fields = append(e.fields, keys)
 	}
 	for _, a := range out.Aggregates {
-		if stream.IsTimestamp(out, a) {
+		if out.IsTimestamp(a) {
 			e.aggregates = append(e.aggregates, "")
 		} else {
 			e.aggregates = append(e.aggregates, key(a.Name))
@@ -128,13 +128,13 @@ func (e *Encoder) appendOneByOne(dst []byte, r *stream.Result, source int, value
 	for i, key := range keys {
 		v := format.OperationAt(values, e.empty, i)
 		isEmpty := math.IsNaN(v) || v == format.OperationAt(nil, e.empty, i)
-		if !withNulls && isEmpty && stream.ArrayAt(r, source, i) == nil {
+		if !withNulls && isEmpty && r.ArrayAt(source, i) == nil {
 			continue
 		}
 		dst = append(dst, key...)
 		switch typ := stream.TypeAt(e.typing.Fields[source], i); {
 		case arrays != nil && arrays[i]:
-			dst = appendArray(dst, stream.ArrayAt(r, source, i))
+			dst = appendArray(dst, r.ArrayAt(source, i))
 		case typ != 0:
 			dst = appendTypedResult(dst, v, nil, typ)
 		default:

@@ -76,7 +76,7 @@ func (p *Buffer) Room() int {
 
 // Fitting returns how many of a topic's next records fit into a buffer. next must not be empty. The result is at least
 // one, unless the buffer is full. A new buffer takes a single record, which shows how many rows and fields to expect.
-func Fitting(d *Decoder, next []*kgo.Record, to *Buffer) int {
+func (d *Decoder) Fitting(next []*kgo.Record, to *Buffer) int {
 	if cap(to.Batches) == 0 {
 		return 1
 	}

@@ -66,7 +66,7 @@ func fillLikeAReader(t *testing.T, d *Decoder, next []*kgo.Record, to *Buffer) (
 	to.Reset()
 	to.Reserve(len(next))
 	for to.Room() > 0 && n < len(next) {
-		fitting := Fitting(d, next[n:], to)
+		fitting := d.Fitting(next[n:], to)
 		if err := d.Decode(t.Context(), stream.Partition{Topic: "t"}, next[n:n+fitting], to); err != nil {
 			t.Fatal(err)
 		}

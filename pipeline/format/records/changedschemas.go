@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
@@ -71,7 +70,7 @@ func (s *Serde) watchSchema(t topicShard, w writerSchema, schema *format.Schema)
 // mayHaveChanged reports whether a schema has a field that a glob would select if it were a plain number, or
 // an array. Any field may have been an array.
 func (s *Serde) mayHaveChanged(source int, schema *format.Schema) bool {
-	return planner.HasArrays(s.plan.Sources[source]) || slices.ContainsFunc(schema.NonNumbers(), func(path string) bool {
+	return s.plan.Sources[source].HasArrays() || slices.ContainsFunc(schema.NonNumbers(), func(path string) bool {
 		selected, _ := s.plan.Opens(source, path, strings.Contains(path, "."))
 		return selected
 	})

@@ -205,18 +205,18 @@ func (d *Decoder) observeChange(value mistypedValue) {
 	if i < 0 {
 		return
 	}
-	path := stream.ArrayOf(fields[i])
+	path := fields[i].ArrayPath()
 	f := describeMistype(t.name, fields[i], value.found, mistypeRemedy(d.serde.plan, t.source, fields[i], value.found))
 	d.serde.Problems.Observe(d.serde.aboutField(t, path, f))
 }
 
 // mistypeRemedy returns a clause with the settings that accept the other values of a field.
 func mistypeRemedy(plan *planner.Plan, source int, f stream.Field, found format.Mistype) string {
-	path := stream.ArrayOf(f)
+	path := f.ArrayPath()
 	isArray := f.Elements != stream.NoElements
 	isNested, _ := plan.Opens(source, path, true)
 	if isArray {
-		isNested = planner.OpensArray(plan, source, path, true, f.Elements)
+		isNested = plan.OpensArray(source, path, true, f.Elements)
 	}
 	steps := []stream.Step{{Key: path}}
 	if isNested {
@@ -226,7 +226,7 @@ func mistypeRemedy(plan *planner.Plan, source int, f stream.Field, found format.
 		}
 	}
 	elements := append(slices.Clip(steps), stream.Step{Array: true, To: 1})
-	if glob := planner.ArrayGlob(plan, source, stream.Leaf{Steps: elements}); glob != "" && found == format.NumberArray {
+	if glob := plan.ArrayGlob(source, stream.Leaf{Steps: elements}); glob != "" && found == format.NumberArray {
 		return arrayRemedy(plan, source, []string{glob})
 	}
 	coverage := plan.NewCoverage(source)
@@ -245,7 +245,7 @@ func mistypeRemedy(plan *planner.Plan, source int, f stream.Field, found format.
 }
 
 func describeMistype(topic string, f stream.Field, found format.Mistype, remedy string) finding.Finding {
-	path := stream.ArrayOf(f)
+	path := f.ArrayPath()
 	if found == format.OtherString {
 		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s has had strings instead of numbers for at least "+
 			"%.0f minutes, so these records are missing from its statistics.", path, topic, leastOutage.Minutes()).

@@ -36,7 +36,7 @@ func (s *Serde) newKeys(t topicShard) *Keys {
 		}
 		f := finding.Problem(finding.KeysUndecoded, "Some keys of topic %s cannot be decoded, so $key contains their raw bytes. "+
 			"For example, %s", t.name, words.Stop(advice))
-		f = finding.Quoting(f, advice, "one is not a string (`--format text` shows it, with advice)")
+		f = f.Quoting(advice, "one is not a string (`--format text` shows it, with advice)")
 		s.Problems.Mention(s.atSource(t.source, f).On(t.name).With("reason", advice))
 	}
 	return k

@@ -220,7 +220,7 @@ func (rs *rowDecoder) readCheckedKey(k *keyReader, r *kgo.Record, row int) {
 	rs.batch.Numbers[column.Mistyped][row] = 0
 	of, err := k.decoder()
 	if err != nil || of.reason != "" || rs.readKey(k, of.codec, r, row, rs.batch) != nil {
-		stream.SetMistyped(rs.batch, column, row)
+		rs.batch.SetMistyped(column, row)
 	}
 }
 

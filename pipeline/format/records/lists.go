@@ -42,7 +42,7 @@ func (s *Serde) reportLargeArrays(o *Outgoing, r *stream.Result) {
 	a := r.Arrays[first]
 	sh := s.sinkShard(r.Sink)
 	s.mu.Lock()
-	array := stream.ArrayOf(sh.layouts[a.Source].Fields[a.Index/len(s.plan.Operations)])
+	array := sh.layouts[a.Source].Fields[a.Index/len(s.plan.Operations)].ArrayPath()
 	s.mu.Unlock()
 	f := finding.Problem(finding.ListTooLarge, "In topic %s, a result does not fit in the %s bytes that its values may take, "+
 		"so its longest arrays, such as those of %s, are written as null, and it carries the warning values-missing. The result "+

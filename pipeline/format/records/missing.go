@@ -29,7 +29,7 @@ func newBlanker(columns []stream.Column, schema *format.Schema) (all blanker) {
 			continue
 		}
 		numbers := c.Missing.Numbers
-		if schema != nil && format.HasFloat(schema, c.Path) {
+		if schema != nil && schema.HasFloat(c.Path) {
 			numbers = withFloats(numbers)
 		}
 		blanked := blankedColumn{Column: c, isArray: stream.HasEvery(c.Path), numbers: numbers}

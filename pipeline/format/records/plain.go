@@ -105,10 +105,10 @@ func splitQuoted(paths []string) (others, quoted []string) {
 
 // splitArrays divides the paths of a format.NewFields into those of numbers, and the fields of arrays.
 func (s *Serde) splitArrays(source int, paths []string) (numbers []string, arrays []stream.Field) {
-	hasArrays := planner.HasArrays(s.plan.Sources[source])
+	hasArrays := s.plan.Sources[source].HasArrays()
 	for _, path := range paths {
 		if array, isArray := strings.CutSuffix(path, stream.Every); isArray && hasArrays {
-			arrays = append(arrays, planner.JoiningArrays(s.plan, source, array)...)
+			arrays = append(arrays, s.plan.JoiningArrays(source, array)...)
 		} else {
 			numbers = append(numbers, path)
 		}
@@ -133,14 +133,14 @@ func (d *Decoder) compilePlain(t topicShard) (*decoder, error) {
 		Open: func(path string, inner bool) (number, inside bool) { return plan.Opens(t.source, path, inner) },
 	}
 	request.Booleans = source.Spec.Booleans
-	request.SkipsCountOfResults = planner.TakesCount(plan, source)
-	if planner.TakesQuoted(plan, source) {
+	request.SkipsCountOfResults = plan.TakesCount(source)
+	if plan.TakesQuoted(source) {
 		now := *layout // The decoder asks without the lock, while other goroutines may add fields.
 		request.OpenQuoted = now.LacksQuoted
 	}
-	if planner.HasArrays(source) {
+	if source.HasArrays() {
 		request.OpenArray = func(path string, inner bool, e stream.Elementwise) bool {
-			return planner.OpensArray(plan, t.source, path, inner, e)
+			return plan.OpensArray(t.source, path, inner, e)
 		}
 	}
 	columns, err := format.WithChecks(layout.Columns, func(columns []stream.Column) (format.Decoder, error) {

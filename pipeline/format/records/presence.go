@@ -264,7 +264,7 @@ func (p *presence) finding(topic string, source *planner.Source) finding.Finding
 	} else if name := p.gap.newName; name != "" && !isItem {
 		message += " The records have " + name + ", which may be its new name."
 		action = fmt.Sprintf("If the field was renamed, use %s in the spec, or `%s ?? %s` to read both old and new records. %s",
-			name, planner.InExpression(source, p.Path), planner.InExpression(source, name), repair)
+			name, source.InExpression(p.Path), source.InExpression(name), repair)
 	}
 	f := finding.Problem(finding.FieldVanished, "%s", message).Do("%s", action).On(topic).In("field "+shown).With("field", shown)
 	if p.gap.newName != "" {

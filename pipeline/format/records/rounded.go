@@ -44,7 +44,7 @@ func (s *Serde) warnOfRounded(sh *shard, r *stream.Result) {
 	noteLarge := func(source, i int) {
 		operations := len(s.plan.Operations)
 		field := sh.layouts[source].Fields[i/operations]
-		if showsRounding(s.plan.Operations[i%operations]) && s.isLong(sh, source, stream.ColumnPath(field)) {
+		if showsRounding(s.plan.Operations[i%operations]) && s.isLong(sh, source, field.ColumnPath()) {
 			names = append(names, field.Name)
 		}
 	}

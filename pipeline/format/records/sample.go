@@ -219,7 +219,7 @@ func (s Sample) ExpandWith(glob string, booleans bool) (numbers []stream.Field, 
 	if arrays, ok := strings.CutSuffix(glob, stream.Every); ok {
 		for _, l := range s.leaves() {
 			array, isFlat := planner.FlatArray(l)
-			if stream.IsPlain(l, booleans) && isFlat && planner.Reaches(arrays, array.Name()) {
+			if l.IsPlain(booleans) && isFlat && planner.Reaches(arrays, array.Name()) {
 				numbers = append(numbers, stream.Field{Path: array.Name() + stream.Every})
 			}
 		}
@@ -228,7 +228,7 @@ func (s Sample) ExpandWith(glob string, booleans bool) (numbers []stream.Field, 
 	var elements []stream.Field
 	offers := s.paths(func(l stream.Leaf) string {
 		switch f := (stream.Field{Path: l.First()}); {
-		case !stream.IsPlain(l, booleans) || !planner.Reaches(glob, f.Path):
+		case !l.IsPlain(booleans) || !planner.Reaches(glob, f.Path):
 		case l.InArray():
 			elements = append(elements, f)
 			return l.Range()

@@ -55,7 +55,7 @@ func (s *Serde) beginTypeWatch(w *typeWatch, sink string) {
 	defer s.mu.Unlock()
 	if sh.typing.Fields == nil {
 		sh.typedOutput, _ = s.outputOf(sh) // Prepare has reported any error.
-		sh.typing = stream.TypingOf(sh.typedOutput)
+		sh.typing = sh.typedOutput.Typing()
 	}
 	w.sink = sink
 	w.out = sh.typedOutput

@@ -5,7 +5,7 @@ import (
 )
 
 // StoredLayout returns what s knows about the fields of a topic's shard, to be stored beside its state.
-func StoredLayout(s *Serde, topic string) []byte {
+func (s *Serde) StoredLayout(topic string) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.of(topic)
@@ -14,7 +14,7 @@ func StoredLayout(s *Serde, topic string) []byte {
 
 // RestoreLayout adds what StoredLayout has returned in another process. It returns all fields that the shard now
 // has, as stream.Batch lists them.
-func RestoreLayout(s *Serde, topic string, stored []byte) (fields, quoted []stream.Field, err error) {
+func (s *Serde) RestoreLayout(topic string, stored []byte) (fields, quoted []stream.Field, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.of(topic)

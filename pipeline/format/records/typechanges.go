@@ -143,8 +143,8 @@ func (t *TypeChanges) Findings() []finding.Finding {
 // arrayGlob returns the glob that would select a field which has become an array of numbers, or "".
 func (t *TypeChanges) arrayGlob(leaves []stream.Leaf, path string) string {
 	for _, l := range leaves {
-		if stream.IsPlain(l, t.plan.Spec.Sources[t.source].Booleans) && !l.Unreadable && l.Name() == path+"[]" {
-			return planner.ArrayGlob(t.plan, t.source, l)
+		if l.IsPlain(t.plan.Spec.Sources[t.source].Booleans) && !l.Unreadable && l.Name() == path+"[]" {
+			return t.plan.ArrayGlob(t.source, l)
 		}
 	}
 	return ""
@@ -153,24 +153,24 @@ func (t *TypeChanges) arrayGlob(leaves []stream.Leaf, path string) string {
 // arrayRemedy returns a clause with the globs for numbers that have become arrays. To list such an array by name would
 // make the records with a single number unusable.
 func arrayRemedy(plan *planner.Plan, source int, globs []string) string {
-	return fmt.Sprintf("aggregate the arrays too by writing %s. %s", planner.AdviseFields(plan, source, globs), planner.WhenAll)
+	return fmt.Sprintf("aggregate the arrays too by writing %s. %s", plan.AdviseFields(source, globs), planner.WhenAll)
 }
 
 // isListed reports whether the records of the schema are unusable because the spec lists a field, or its elements.
 func (t *TypeChanges) isListed(path string) bool {
-	return slices.ContainsFunc(planner.MustBeNumbers(t.plan, t.source), func(listed string) bool {
+	return slices.ContainsFunc(t.plan.MustBeNumbers(t.source), func(listed string) bool {
 		field, _ := stream.CutElements(listed)
-		return field == path && format.WhyNoNumber(t.schema, t.name, listed) != ""
+		return field == path && t.schema.WhyNoNumber(t.name, listed) != ""
 	})
 }
 
 func (t *TypeChanges) describe(c typeChange, remedy string) finding.Finding {
 	if t.isListed(c.path) {
 		unlist := "change fields so that it no longer lists this one"
-		if !planner.HasOneTopic(t.plan, t.source) {
+		if !t.plan.HasOneTopic(t.source) {
 			unlist += ". Unless a glob selects it, that also removes its statistics in the source's other topics"
 		}
-		edit := cmp.Or(planner.OwnEntry(t.plan, t.source), unlist)
+		edit := cmp.Or(t.plan.OwnEntry(t.source), unlist)
 		return finding.Problem(finding.FieldTypeChanged, "Field %s of topic %s is of type %s in the records with %s. The spec "+
 			"lists it as %s, so these records cannot be used.", c.path, t.topic, c.to, t.name, c.wanted()).Do(changeBack, edit)
 	}
@@ -248,7 +248,7 @@ func (t *TypeChanges) takenWithin(paths []string) (inner []string) {
 // inner has what is aggregated within these fields, and would be excluded with them.
 func typeRemedy(plan *planner.Plan, source int, paths, inner []string, coverage *planner.Coverage) string {
 	if news := coverage.News(); len(news) > 0 && len(news[0].Paths) == len(paths) && !news[0].Write.IsZero() {
-		return strings.TrimRight(fmt.Sprintf("you can convert the values by writing %s. %s", news[0].Write, planner.Renames(news[0])), ". ")
+		return strings.TrimRight(fmt.Sprintf("you can convert the values by writing %s. %s", news[0].Write, news[0].Renames()), ". ")
 	}
 	from := &plan.Spec.Sources[source]
 	exclude := plan.Spec.Advise(advice.Set(from.Path+".exclude_fields", slices.Concat(from.ExcludeFields, paths)))
@@ -256,14 +256,14 @@ func typeRemedy(plan *planner.Plan, source int, paths, inner []string, coverage 
 	if len(inner) > 0 {
 		losses = append(losses, words.List(inner, 3))
 	}
-	if !planner.HasOneTopic(plan, source) {
+	if !plan.HasOneTopic(source) {
 		losses = append(losses, words.List(paths, 3)+" in the source's other topics")
 	}
 	if len(losses) == 0 {
 		return fmt.Sprintf("write %s", exclude)
 	}
 	remedy := fmt.Sprintf("write %s. That also removes the statistics of %s", exclude, strings.Join(losses, ", and of "))
-	if separate := planner.OwnEntry(plan, source); separate != "" {
+	if separate := plan.OwnEntry(source); separate != "" {
 		return remedy + ". To keep them, do not exclude anything, but " + separate
 	}
 	return remedy

@@ -122,7 +122,7 @@ func (s *Serde) mentionConstants(t *topicFields) {
 		f := &t.fields[i]
 		if !f.isToldAbsent && f.with == 0 && f.gap.rows >= leastRows && s.fields.seen[f.Name] == nil {
 			f.isToldAbsent = true
-			s.Problems.Mention(planner.ConstantWarning(s.plan, t.source, *f.ReadField)...)
+			s.Problems.Mention(s.plan.ConstantWarning(t.source, *f.ReadField)...)
 		}
 	}
 }
@@ -147,7 +147,7 @@ func (t *topicFields) findColumns(columns []stream.Column) {
 	}
 	t.columns = len(columns)
 	for i := range t.fields {
-		t.fields[i].column = planner.ColumnOf(*t.fields[i].ReadField, columns)
+		t.fields[i].column = t.fields[i].ReadField.ColumnOf(columns)
 	}
 }
 

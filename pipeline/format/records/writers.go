@@ -298,7 +298,7 @@ func (s *Serde) grow(t topicShard, schema writer) error {
 // project compiles a decoder for the layout's columns. Columns that the schema does not
 // have are missing in its records.
 func (s *Serde) project(t topicShard, schema *format.Schema, w writerSchema) (format.Decoder, string) {
-	return format.Project(schema, t.nameOf(w), s.columnsIn(t, schema), planner.MustBeNumbers(s.plan, t.source))
+	return format.Project(schema, t.nameOf(w), s.columnsIn(t, schema), s.plan.MustBeNumbers(t.source))
 }
 
 // columnsIn returns the layout's columns as they are read from the records of a schema. In aggrun's own results, the
@@ -306,7 +306,7 @@ func (s *Serde) project(t topicShard, schema *format.Schema, w writerSchema) (fo
 func (s *Serde) columnsIn(t topicShard, schema *format.Schema) []stream.Column {
 	columns := t.layouts[t.source].Columns
 	isResult := slices.ContainsFunc(schema.Fields(), func(f stream.Field) bool { return f.Path == stream.WindowSizeField })
-	if !isResult || !planner.TakesCount(s.plan, s.plan.Sources[t.source]) {
+	if !isResult || !s.plan.TakesCount(s.plan.Sources[t.source]) {
 		return columns
 	}
 	columns = slices.Clone(columns)

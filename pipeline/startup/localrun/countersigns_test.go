@@ -59,7 +59,7 @@ func fed(t *testing.T, settings string, polls ...[]reading) *driver {
 			err = d.feed(1e18+int64(i+1)*60e9, true, []stream.Batch{*batch}, spans.News{})
 		}
 		if err == nil {
-			err = engine.Flush(d.Worker)
+			err = d.Worker.Flush()
 		}
 	}
 	if err != nil {
@@ -75,13 +75,13 @@ func signsOf(t *testing.T, settings string, polls ...[]reading) string {
 	if err := d.finish(); err != nil {
 		t.Fatal(err)
 	}
-	engine.EndSymptoms(d.Worker)
+	d.Worker.EndSymptoms()
 	return signsSoFar(d)
 }
 
 func signsSoFar(d *driver) string {
 	var lines []string
-	for _, f := range engine.Symptoms(d.Worker) {
+	for _, f := range d.Worker.Symptoms() {
 		lines = append(lines, fmt.Sprintf("%s: %s", f.Code, f.Message))
 	}
 	return strings.Join(lines, "\n")

@@ -93,7 +93,7 @@ func (d *driver) finish() error {
 	if err := d.Step(); err != nil {
 		return err
 	}
-	return engine.Flush(d.Worker)
+	return d.Worker.Flush()
 }
 
 // Poll implements engine.Client.
@@ -131,7 +131,7 @@ func driveWitnessed(
 	}
 	d, err := newDriver(plan, counts, oneSpan(plan, batches), now, false, func(c *engine.Commit) error { take(c); return nil })
 	if err == nil && witness != nil {
-		engine.SetWitness(d.Worker, witness)
+		d.Worker.SetWitness(witness)
 	}
 	if err == nil {
 		err = d.feed(now, false, batches, spans.News{})

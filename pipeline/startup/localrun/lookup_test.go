@@ -230,7 +230,7 @@ func TestLookupWarnings(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, w := joined(t, plan, threeMeters)
-		got := engine.FinalSymptoms(w)
+		got := w.FinalSymptoms()
 		if !strings.Contains(fmt.Sprint(got), want) || want == "" && got != nil {
 			t.Errorf("%s, %s:\ngot  %v\nwant %s", source, rest, got, want)
 		}

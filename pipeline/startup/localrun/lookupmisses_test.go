@@ -44,7 +44,7 @@ func TestWhichMissesGiveWarnings(t *testing.T) {
 		t.Helper()
 		withPrices(t, source, rest, values, func(w *engine.Worker) {
 			var got []string
-			for _, m := range engine.TakeMisses(w) {
+			for _, m := range w.TakeMisses() {
 				for _, lack := range m.Lacks {
 					got = append(got, fmt.Sprint(strings.TrimSuffix(m.Lookup.Spec.Name+"."+lack.Column, "."), " ", lack.Rows))
 				}
@@ -109,10 +109,10 @@ func TestEmptyCellsAreNamedAndCountedOnce(t *testing.T) {
 	values := []string{`{"id":"a"}`, `{"id":"b"}`, `{"id":"c"}`, `{"id":"e"}`}
 	withPrices(t, "", computing("sum(p.x + p.y)"), values, func(w *engine.Worker) {
 		const want = `Lookup p found an empty cell in column y of 0.csv for 2 records, with keys such as "b" (line 3), "c" (line 4).`
-		if got := fmt.Sprint(engine.FinalSymptoms(w)); !strings.Contains(got, want) {
+		if got := fmt.Sprint(w.FinalSymptoms()); !strings.Contains(got, want) {
 			t.Errorf("got %s\nwant %s", got, want)
 		}
-		if misses := engine.TakeMisses(w); len(misses) != 1 || misses[0].Rows != 3 {
+		if misses := w.TakeMisses(); len(misses) != 1 || misses[0].Rows != 3 {
 			t.Errorf("got the misses %+v, want 3 of one lookup", misses)
 		}
 	})
@@ -123,7 +123,7 @@ func TestTablesThatMatchNothing(t *testing.T) {
 		t.Helper()
 		withPrices(t, source, rest, values, func(w *engine.Worker) {
 			var got []string
-			for _, found := range engine.FinalSymptoms(w) {
+			for _, found := range w.FinalSymptoms() {
 				if found.Code == finding.LookupUnmatched {
 					got = append(got, strings.Fields(found.Message)[1])
 				}
@@ -162,7 +162,7 @@ func TestTableWhoseRowsApplyLaterHasMatched(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, w := joined(t, plan, slices.Repeat([]string{`{"id":"007"}`}, 100))
-	if got := engine.FinalSymptoms(w); got != nil {
+	if got := w.FinalSymptoms(); got != nil {
 		t.Errorf("got %v, want no warning", got)
 	}
 }
@@ -175,7 +175,7 @@ func TestWrongWaysToPriceACounter(t *testing.T) {
 		plan, err := compileLookup(t, "lookup: {spot: {file: 0.csv, "+key+"since: from}}", "rollups: [1mo], "+rest, table)
 		got := fmt.Sprint(err)
 		if err == nil {
-			got = fmt.Sprint(planner.PriceWarnings(plan))
+			got = fmt.Sprint(plan.PriceWarnings())
 		}
 		if !strings.Contains(got, want) || strings.Contains(got, "examples/spot-prices") == (want == "[]") {
 			t.Errorf("%s:\ngot  %s\nwant %s", rest, got, want)
@@ -203,7 +203,7 @@ func TestOffsetDoesNotRepairHourlyPrices(t *testing.T) {
 	}
 	plan := testkit.Parsed(t, fmt.Sprintf(`pipelines: {p: {source: {topics: a, format: json, lookup: {spot: {file: %q, since: from}}},
   window: {size: 1h, offset: 1m}, aggregates: {cost: increase(kwh) * mean(spot.price)}}}`, table))
-	if got := fmt.Sprint(planner.PriceWarnings(plan)); !strings.Contains(got, "examples/spot-prices") {
+	if got := fmt.Sprint(plan.PriceWarnings()); !strings.Contains(got, "examples/spot-prices") {
 		t.Errorf("the warnings are %s", got)
 	}
 }
@@ -220,7 +220,7 @@ func TestLookupWithoutKey(t *testing.T) {
 		values = append(values, fmt.Sprintf(`{"at":"2025-12-31T23:%02d:00Z"}`, minute))
 	}
 	results, w := joined(t, plan, values)
-	got := fmt.Sprint(results, engine.FinalSymptoms(w))
+	got := fmt.Sprint(results, w.FinalSymptoms())
 	for _, want := range []string{"[5 7]", "no row in 0.csv for 1 record, from before its first from.", "price of 0.csv for 1 record, on line 2."} {
 		if !strings.Contains(got, want) {
 			t.Errorf("got %s\nwant %s", got, want)

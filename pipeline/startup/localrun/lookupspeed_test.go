@@ -109,7 +109,7 @@ func timedBatches(b *testing.B, p spec.Pipeline) func() float64 {
 		buffer.Reserve(len(batch))
 		mustSucceed(b, serde.Decode(b.Context(), stream.Partition{Topic: "a"}, batch, &buffer))
 		mustSucceed(b, d.feed(backlogClock, false, buffer.Batches, spans.News{}))
-		if len(buffer.Batches[0].Bad) > 0 || engine.TakeMisses(d.Worker) != nil {
+		if len(buffer.Batches[0].Bad) > 0 || d.Worker.TakeMisses() != nil {
 			b.Fatal("some records were not joined")
 		}
 		return float64(time.Since(began)) / BatchRecords

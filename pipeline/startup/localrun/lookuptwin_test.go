@@ -11,7 +11,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/files/lookup"
 	"github.com/aggrun/aggrun/internal/tools/testsize"
-	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
@@ -98,7 +97,7 @@ func TestLookupAgainstNaiveJoin(t *testing.T) {
 		}
 		got, w := joined(t, plan, values)
 		gotMisses := map[string]int64{}
-		for _, m := range engine.TakeMisses(w) {
+		for _, m := range w.TakeMisses() {
 			gotMisses[m.Lookup.Spec.Name] = m.Rows
 		}
 		if !slices.Equal(got, want) || !maps.Equal(gotMisses, misses) {

@@ -118,7 +118,7 @@ func sumOfListLengths(_ engine.Status, results []stream.Result) (sum int) {
 // sumOfArrayCounts expects count to be the first operation.
 func sumOfArrayCounts(_ engine.Status, results []stream.Result) (sum int) {
 	for _, r := range results {
-		for _, count := range stream.ArrayAt(&r, 0, 0) {
+		for _, count := range r.ArrayAt(0, 0) {
 			sum += int(count)
 		}
 	}

@@ -46,7 +46,7 @@ func becameStrings(plan *planner.Plan, batches []stream.Batch) (found []finding.
 				Do("Change the type back in the producer. If the change is intended, add its name to fields, where " +
 					"\"*\" stands for the default selection.")
 			f.Severity = finding.Warning
-			found = append(found, f.On(topic).At(plan.Spec, planner.SourceSpec(plan, topic).Path))
+			found = append(found, f.On(topic).At(plan.Spec, plan.SourceSpec(topic).Path))
 		}
 	}
 	return found

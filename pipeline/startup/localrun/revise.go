@@ -34,13 +34,13 @@ func (s *Stage) keepForRevisions(all []*kgo.Record) {
 
 func (s *Stage) noteVersion(u *stream.Result) {
 	if s.revises() {
-		s.versions[stream.IDOf(u)] = u.Digest
+		s.versions[u.ID()] = u.Digest
 	}
 }
 
 // nextRevision returns when a round of passes is due, or math.MaxInt64.
 func (s *Stage) nextRevision() int64 {
-	if !s.revises() || len(engine.Unrevised(s.driver.Worker)) == 0 {
+	if !s.revises() || len(s.driver.Worker.Unrevised()) == 0 {
 		return math.MaxInt64
 	}
 	return s.nextPass
@@ -52,12 +52,12 @@ func (s *Stage) revise(by int64) error {
 		return nil
 	}
 	s.nextPass = s.rig.now + engine.RevisionInterval
-	for _, id := range engine.Unrevised(s.driver.Worker) {
-		r, _ := engine.BeginRevision(s.driver.Worker, id)
+	for _, id := range s.driver.Worker.Unrevised() {
+		r, _ := s.driver.Worker.BeginRevision(id)
 		if err := s.pass(r); err != nil {
 			return err
 		}
-		engine.EndRevision(s.driver.Worker, id)
+		s.driver.Worker.EndRevision(id)
 	}
 	return nil
 }
@@ -74,7 +74,7 @@ func (s *Stage) pass(r engine.Revision) error {
 	var revised []stream.Result
 	if _, err = drive(&plan, s.rig.now, batches, func(c *engine.Commit) {
 		for _, u := range c.Updates {
-			if u.Status == stream.Final && u.End > r.After && u.End <= r.Through && s.versions[stream.IDOf(&u)] != u.Digest {
+			if u.Status == stream.Final && u.End > r.After && u.End <= r.Through && s.versions[u.ID()] != u.Digest {
 				u.Status = stream.Revised
 				revised = append(revised, u.Clone())
 			}

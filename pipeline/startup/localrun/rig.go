@@ -174,7 +174,7 @@ func (s *Stage) Fates(topic string) engine.Outcomes {
 
 // CommittedThrough returns the end of the last window that is written for a partition, or None.
 func (s *Stage) CommittedThrough(id stream.Partition) int64 {
-	return engine.CommittedThrough(s.driver.Worker, id)
+	return s.driver.Worker.CommittedThrough(id)
 }
 
 // Symptoms returns what the samples of counters and gauges have shown.
@@ -182,5 +182,5 @@ func (s *Stage) Symptoms() []finding.Finding {
 	if s.driver == nil {
 		return nil
 	}
-	return engine.FinalSymptoms(s.driver.Worker)
+	return s.driver.Worker.FinalSymptoms()
 }

@@ -48,7 +48,7 @@ func symptomsOf(t *testing.T, settings string, n int, of func(i int) sample) str
 		t.Fatal(err)
 	}
 	var lines []string
-	for _, f := range engine.FinalSymptoms(w) {
+	for _, f := range w.FinalSymptoms() {
 		lines = append(lines, fmt.Sprintf("%s: %s", f.Code, f.Message))
 	}
 	return strings.Join(lines, "\n")
@@ -171,7 +171,7 @@ func TestOldSeriesHaveLostNoBaselines(t *testing.T) {
 	if err == nil {
 		err = d.finish()
 	}
-	if found := engine.FinalSymptoms(d.Worker); err != nil || len(found) != 1 || !strings.Contains(found[0].Message, "id=1019 jumped from") {
+	if found := d.Worker.FinalSymptoms(); err != nil || len(found) != 1 || !strings.Contains(found[0].Message, "id=1019 jumped from") {
 		t.Errorf("got %v, %v", found, err)
 	}
 }

@@ -38,7 +38,7 @@ type Result struct {
 
 // id leaves out the sink and the pause that ends a session, so that versions which differ in these can be compared.
 func (r Result) id() stream.ResultID {
-	return stream.IDOf(&stream.Result{Key: r.Key, Start: r.Start, End: r.End})
+	return (&stream.Result{Key: r.Key, Start: r.Start, End: r.End}).ID()
 }
 
 // newSinks returns the sinks of the batches, without results.
@@ -67,7 +67,7 @@ func names(plan *planner.Plan, fields [][]stream.Field) []string {
 	out.Group = nil
 	out.Timestamps = false
 	all := []string{"count"}
-	for _, f := range stream.FieldsOf(out) {
+	for _, f := range out.ResultFields() {
 		all = append(all, f.Name)
 	}
 	return all
@@ -110,7 +110,7 @@ func (s *Sink) add(r *stream.Result) {
 	for source, fields := range s.fields {
 		end := len(values) + len(fields)*len(s.empty)
 		for i := range end - len(values) {
-			if array := stream.ArrayAt(r, source, i); array != nil {
+			if array := r.ArrayAt(source, i); array != nil {
 				arrays[len(values)+i] = slices.Clone(array)
 			}
 		}
@@ -175,7 +175,7 @@ func NullWarnings(plan *planner.Plan, hasValue map[string]bool, absent []planner
 	warn := func(what, path string) {
 		var causes []string
 		for _, field := range absent {
-			if planner.DependsOn(plan, path, field) {
+			if plan.DependsOn(path, field) {
 				causes = append(causes, field.Path)
 			}
 		}
@@ -194,7 +194,7 @@ func NullWarnings(plan *planner.Plan, hasValue map[string]bool, absent []planner
 	for _, f := range nullFields(plan, hasValue) {
 		source := plan.Sources[f.Source]
 		path := source.Spec.Path + ".fields"
-		if planner.Derivation(source, f.Of.Path) != nil {
+		if source.Derivation(f.Of.Path) != nil {
 			path = source.Spec.Path + ".derive." + f.Of.Path
 		}
 		name := f.Of.Name
@@ -215,7 +215,7 @@ func nullFields(plan *planner.Plan, hasValue map[string]bool) (found []stream.Re
 		listed := plan.Select(source, nil, func(path string) (stream.Field, bool) { return stream.Field{Path: path}, true })
 		fields = append(fields, slices.Concat(plan.NewLayout(source).Fields, listed))
 	}
-	nullable := slices.DeleteFunc(stream.FieldsOf(plan.NamesOf(fields)), func(f stream.ResultField) bool {
+	nullable := slices.DeleteFunc(plan.NamesOf(fields).ResultFields(), func(f stream.ResultField) bool {
 		return f.Operation == "" || !math.IsNaN(empty[slices.Index(plan.Spec.Operations, f.Operation)])
 	})
 	type field struct {

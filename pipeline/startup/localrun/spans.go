@@ -96,7 +96,7 @@ func (s *Stage) settle() error {
 		return nil
 	}
 	err := s.driver.feed(s.rig.now, true, nil, spans.News{Mark: s.rig.now})
-	for _, e := range engine.SpanEntries(s.driver.Worker) {
+	for _, e := range s.driver.Worker.SpanEntries() {
 		if e.Outcome.Lost() {
 			err = cmp.Or(err, s.rig.OnSpan(s, e))
 		}

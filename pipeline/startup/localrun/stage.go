@@ -103,7 +103,7 @@ func (s *Stage) Unchecked() (u engine.Unchecked) {
 	if s.driver == nil {
 		return u
 	}
-	return engine.UncheckedRows(s.driver.Worker)
+	return s.driver.Worker.UncheckedRows()
 }
 
 // follows reports whether s reads results of another stage.
@@ -174,10 +174,10 @@ func (s *Stage) feed(of []*kgo.Record, pace Pace) error {
 		return err
 	}
 	if pace != Behind {
-		return cmp.Or(engine.Flush(s.driver.Worker), s.revise(s.rig.now))
+		return cmp.Or(s.driver.Worker.Flush(), s.revise(s.rig.now))
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(s.fresh), stream.Partition.Compare) {
-		if err := s.lose(engine.Waiting(s.driver.Worker, id)); err != nil {
+		if err := s.lose(s.driver.Worker.Waiting(id)); err != nil {
 			return err
 		}
 	}

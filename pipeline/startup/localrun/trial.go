@@ -110,7 +110,7 @@ func Run(ctx context.Context, plan *planner.Plan, in Input) (*Outcome, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.Symptoms = slices.Concat(ancient, engine.FinalSymptoms(w))
+	o.Symptoms = slices.Concat(ancient, w.FinalSymptoms())
 	o.Symptoms = append(o.Symptoms, becameStrings(plan, batches)...)
 	converted := conversions.New(plan)
 	for i := range batches {

@@ -4,7 +4,6 @@ import (
 	"math"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 )
@@ -15,7 +14,7 @@ import (
 func (r *Rig) nextUpdates() int64 {
 	next := int64(math.MaxInt64)
 	for _, s := range r.Stages {
-		next = min(next, engine.NextPartials(s.driver.Worker), s.nextRevision())
+		next = min(next, s.driver.Worker.NextPartials(), s.nextRevision())
 	}
 	return next
 }

@@ -92,7 +92,7 @@ func Of(plan *planner.Plan, start Start) (all []Cost) {
 func forgotten(plan *planner.Plan, positions []checkpoint.Position) []Cost {
 	var topics, sinks []string
 	for i := range positions {
-		if pos := &positions[i]; checkpoint.HasForgotten(pos) {
+		if pos := &positions[i]; pos.HasForgotten() {
 			topics, sinks = append(topics, pos.Topic), append(sinks, plan.Sinks(pos.Topic)...)
 		}
 	}
@@ -129,8 +129,8 @@ func sizeAt(p *planner.Plan, index int, positions []checkpoint.Position) size {
 	for i := range positions {
 		pos := positions[i].Sizes()[index]
 		z.positions = append(z.positions, pos)
-		if at, ok := z.closed[p.Shard(pos.Partition)]; !ok || checkpoint.WritesAfter(&pos.Checkpoint) > at {
-			z.closed[p.Shard(pos.Partition)] = checkpoint.WritesAfter(&pos.Checkpoint)
+		if at, ok := z.closed[p.Shard(pos.Partition)]; !ok || pos.Checkpoint.WritesAfter() > at {
+			z.closed[p.Shard(pos.Partition)] = pos.Checkpoint.WritesAfter()
 		}
 	}
 	return z
@@ -187,7 +187,7 @@ func (z size) fates() (all []Cost) {
 			if upgrade && code == finding.WindowsOldLimits {
 				text = verb(z.isOne(w), "continues", "continue") + ", and the records so far stay as the earlier release counted them"
 			}
-			if byWeight[i] == checkpoint.OldLimits && slices.ContainsFunc(z.positions, checkpoint.AdmitsMoreGroups) {
+			if byWeight[i] == checkpoint.OldLimits && slices.ContainsFunc(z.positions, (*checkpoint.Position).AdmitsMoreGroups) {
 				text += ". The earlier version allowed 10,000 groups in each partition, and the records so far stay as it counted them"
 			}
 			all = append(all, z.cost(code, w, "%s %s", z.name(w), text+z.afterEdit(byWeight[i])))
@@ -230,7 +230,7 @@ func (z size) incomplete() (w windows) {
 	for _, pos := range z.positions {
 		written := int64(stream.None)
 		if k, err := checkpoint.DecodeCheckpoint(pos.Metadata, pos.Offset); err == nil {
-			written = checkpoint.WritesAfter(&k) // The windows of a lead-in are no loss.
+			written = k.WritesAfter() // The windows of a lead-in are no loss.
 		}
 		if pos.Takeover != nil {
 			written = max(written, pos.Takeover.CommittedThrough)

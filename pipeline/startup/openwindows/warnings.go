@@ -121,7 +121,7 @@ func (z size) hasSameWindows(c *Cost, w *warnedWindows) bool {
 // warningNote returns the cost of a warning that no other cost explains.
 func (z size) warningNote(w *warnedWindows) Cost {
 	text := fmt.Sprintf("the results of %s will carry the warning %s, because %s",
-		z.nameWarned(w), w.code(), stream.CauseOf(w.Warning))
+		z.nameWarned(w), w.code(), w.Warning.Cause())
 	if w.Warning == stream.StartEstimated {
 		text += ". If you know from when the source has all its records, pass that time with --complete-from "
 		if w.atFirstStart {

@@ -54,7 +54,7 @@ func (c *check) checkJoiningTopics(ctx context.Context, usable Topics) error {
 	var uncertain []stream.Partition
 	for _, id := range joining.partitions() {
 		sink := c.plan.Sink(id.Topic)
-		key := checkpoint.ShardInSink(sink, stream.ShardName(id))
+		key := checkpoint.ShardInSink(sink, id.ShardName())
 		_, hasUntracedResults := ends[sink]
 		if end, hasOwnResults := ends[key]; hasOwnResults {
 			c.notesWritten(map[string]int64{key: end})

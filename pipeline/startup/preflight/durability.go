@@ -130,11 +130,11 @@ func roundHistory(age time.Duration) time.Duration {
 }
 
 // MostReplicas returns the largest replication factor of a report's usable sources, or 0.
-func MostReplicas(r *Report) int { return durabilityOf(r.Topics.Usable()).replicas }
+func (r *Report) MostReplicas() int { return durabilityOf(r.Topics.Usable()).replicas }
 
 // DurabilityOf returns the Durability of a sink that a report is to create. It is zero if the report does not have the
 // sink. This is a function for the same reason as NoTopic.
-func DurabilityOf(r *Report, name string) Durability {
+func (r *Report) DurabilityOf(name string) Durability {
 	if sink := r.Sinks[name]; sink != nil {
 		return sink.durability
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format/codec"
 	"github.com/aggrun/aggrun/pipeline/format/records"
@@ -54,7 +53,7 @@ func (c *check) changedTypes(ctx context.Context, a *Topic) (found []finding.Fin
 	if len(current) == 0 && a.registered != nil {
 		current = []usedSchema{{Schema: a.registered, name: "the latest schema"}}
 	}
-	takesArrays := planner.HasArrays(c.plan.Sources[a.Source])
+	takesArrays := c.plan.Sources[a.Source].HasArrays()
 	if !takesArrays && !slices.ContainsFunc(current, usedSchema.hasNonNumbers) {
 		return nil // This saves a request for each version of the subject.
 	}

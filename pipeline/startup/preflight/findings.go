@@ -129,7 +129,7 @@ func (c *check) warnAtEach(lead finding.Finding, err error, action string) {
 	}
 	var details []string
 	for _, e := range planner.SpecErrors(err) {
-		f := finding.QuotingError(completed(e.Msg).Advising(e.Advice()), e)
+		f := completed(e.Msg).Advising(e.Advice()).QuotingError(e)
 		f.Pos = e.Pos
 		f.Path = e.Path
 		c.find("", f)

@@ -22,7 +22,7 @@ func checkHeaders(ctx context.Context, c *check, all Topics) {
 		seen, some := headersOf(topics)
 		for _, name := range wanted {
 			if some && !slices.Contains(seen, name) {
-				missing := stream.InHeader + name + planner.DidYouMeanField(s, stream.InHeader, name, seen)
+				missing := stream.InHeader + name + s.DidYouMeanField(stream.InHeader, name, seen)
 				f := finding.New(finding.FieldNotSeen, "The spec reads %s, but no recent record has that header. Check the spelling.",
 					missing)
 				if isRareHeader(ctx, c, source, name, seen) {

@@ -78,7 +78,7 @@ func (k Known) reads(topic string) bool {
 }
 
 // IsSelected reports whether Known.Selects leaves a source topic to a plan.
-func IsSelected(k Known, plan *planner.Plan, topic string) bool {
+func (k Known) IsSelected(plan *planner.Plan, topic string) bool {
 	return k.Selects == nil || k.Selects(plan.Spec.Name, topic)
 }
 

@@ -66,7 +66,7 @@ func (c *check) warnOfTooManySamples(ctx context.Context, usable Topics) {
 		}
 		var remedies string
 		if c.estimatesQuantiles() {
-			remedies += " " + planner.FewerExactQuantiles(size) + "."
+			remedies += " " + size.FewerExactQuantiles() + "."
 		}
 		if len(plan.HeldFunctions()) > 0 {
 			remedies += " " + sentence(size.FewerHeldSamples())

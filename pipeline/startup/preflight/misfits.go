@@ -41,7 +41,7 @@ func (c *check) findMisfitsAmong(ctx context.Context, topics Topics, source int)
 	// If one schema fits, the others may be old versions, or types that where leaves out.
 	whyNoneFits := func(schemas []*codec.Schema) (reason string) {
 		for _, schema := range schemas {
-			if _, reason = format.Project(schema, "its schema", layout.Columns, planner.MustBeNumbers(c.plan, source)); reason == "" {
+			if _, reason = format.Project(schema, "its schema", layout.Columns, c.plan.MustBeNumbers(source)); reason == "" {
 				break
 			}
 		}
@@ -62,7 +62,7 @@ func (c *check) findMisfitsAmong(ctx context.Context, topics Topics, source int)
 			}
 		}
 		remedy := "Change the source so that it fits all its topics"
-		if separate := planner.OwnEntry(c.plan, source); separate != "" {
+		if separate := c.plan.OwnEntry(source); separate != "" {
 			remedy += ", or " + separate
 		}
 		f := finding.New(finding.SchemaUnusable, "The records of topic %s cannot be used: %s %s.", a.Name, words.Stop(reason), remedy)
@@ -96,7 +96,7 @@ func (c *check) currentSchemasOf(ctx context.Context, a *Topic) []usedSchema {
 func (c *check) findCutArrays(ctx context.Context, all Topics) {
 	plan := c.plan
 	for i, source := range c.plan.Spec.Sources {
-		if !planner.HasRanges(plan, i) {
+		if !plan.HasRanges(i) {
 			continue
 		}
 		var cuts []planner.CutArray
@@ -104,7 +104,7 @@ func (c *check) findCutArrays(ctx context.Context, all Topics) {
 			cuts = append(cuts, c.cutArraysOf(ctx, a, all)...)
 		}
 		if len(cuts) > 0 {
-			c.find(source.Path+".fields", planner.CutNote(plan, i, cuts))
+			c.find(source.Path+".fields", plan.CutNote(i, cuts))
 		}
 	}
 }
@@ -120,11 +120,11 @@ func (c *check) cutArraysOf(ctx context.Context, a *Topic, all Topics) (cuts []p
 		for _, rec := range all.sampleOf(a) {
 			leaves = append(leaves, codec.JSONLeaves(formats.AsJSON(*c.source(a), rec.Value), c.source(a).Within)...)
 		}
-		return planner.CutArrays(plan, a.Source, a.Name, nil, leaves)
+		return plan.CutArrays(a.Source, a.Name, nil, leaves)
 	}
 	for _, used := range c.currentSchemasOf(ctx, a) {
 		if inner, err := unwrapped(c, a.Source, used.Schema); err == nil {
-			cuts = append(cuts, planner.CutArrays(plan, a.Source, a.Name, inner[0], inner[0].Leaves(used.body))...)
+			cuts = append(cuts, plan.CutArrays(a.Source, a.Name, inner[0], inner[0].Leaves(used.body))...)
 		}
 	}
 	return cuts

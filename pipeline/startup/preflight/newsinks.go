@@ -158,7 +158,7 @@ func ValidateNewSinks(
 			continue
 		}
 		asked[k] = true
-		if err := validateNewSink(ctx, brokers, k.size.Spec, DurabilityOf(report, name), name); isRefusal(err) {
+		if err := validateNewSink(ctx, brokers, k.size.Spec, report.DurabilityOf(name), name); isRefusal(err) {
 			return name, err
 		}
 	}

@@ -54,7 +54,7 @@ func (c *check) checkNewStateTopic(ctx context.Context, name string) error {
 			s.Err = cmp.Or(err, s.Err)
 			return s
 		}
-		s, _ := TryReplications(ctx, c.cluster, name, c.plan.Spec.Sink.Replication, MostReplicas(&c.report), validate)
+		s, _ := TryReplications(ctx, c.cluster, name, c.plan.Spec.Sink.Replication, c.report.MostReplicas(), validate)
 		if cluster.RefusesSetting(s.Err) {
 			refusal = s.Err
 			continue

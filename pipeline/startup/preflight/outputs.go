@@ -124,7 +124,7 @@ func looksWritten(a *Topic) bool {
 // unselected returns the topics that the sources match, but that Known.Selects leaves out.
 func (c *check) unselected(list kadm.TopicDetails) (others Topics) {
 	for name, d := range list {
-		if c.plan.Matches(name, c.Writers) && !IsSelected(c.Known, c.plan, name) {
+		if c.plan.Matches(name, c.Writers) && !c.Known.IsSelected(c.plan, name) {
 			others = append(others, c.newTopic(d))
 		}
 	}

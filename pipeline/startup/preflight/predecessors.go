@@ -13,7 +13,6 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/spec"
@@ -37,7 +36,7 @@ func refuseToRepeat(ctx context.Context, c *check, sinks map[string]*written) er
 	twice := map[string]bool{}
 	for _, pos := range positions {
 		sink := c.plan.Sink(pos.Topic)
-		writesAfter := max(checkpoint.WritesAfter(&pos.Checkpoint), c.report.Sinks[sink].earliest)
+		writesAfter := max(pos.Checkpoint.WritesAfter(), c.report.Sinks[sink].earliest)
 		twice[sink] = twice[sink] || pos.Offset < pos.End.High && writesAfter < sinks[sink].end
 	}
 	maps.DeleteFunc(sinks, func(sink string, w *written) bool { return !twice[sink] && !isAtWork(ctx, c, w) })

@@ -52,7 +52,7 @@ type Report struct {
 
 // NoTopic returns the finding of a start that has found no topic at all. It is also among Findings, unless Follows
 // explains it.
-func NoTopic(r *Report) finding.Finding { return r.noTopic }
+func (r *Report) NoTopic() finding.Finding { return r.noTopic }
 
 // Topic is a source topic: what is known about it, or why it cannot be read.
 type Topic struct {

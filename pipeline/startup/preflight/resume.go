@@ -92,7 +92,7 @@ func (c *check) findOrigin(ctx context.Context, usable Topics) error {
 func (c *check) checkMoved(ctx context.Context, usable Topics) error {
 	var sinks []string
 	for id, commit := range c.commitsOf(usable) {
-		if checkpoint.Foreign(commit) {
+		if commit.IsForeign() {
 			sinks = append(sinks, c.plan.Sink(id.Topic))
 		}
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/aggrun/aggrun/internal/arrayfield"
 	"github.com/aggrun/aggrun/internal/inquiry"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format/codec"
 	"github.com/aggrun/aggrun/pipeline/format/records"
@@ -104,7 +103,7 @@ func sameValues(c *check, result sinkResult, fields []stream.Field) bool {
 	naming := c.plan.Naming
 	computes := func(name string) bool {
 		_, taken := naming.Taken[name]
-		fitting, _ := planner.ResultOperation(c.plan, name)
+		fitting, _ := c.plan.ResultOperation(name)
 		array, _, _ := arrayfield.CutPosition(name)
 		return fields == nil && fitting != "" && !taken || slices.ContainsFunc(c.plan.Spec.Operations, func(op string) bool {
 			return slices.ContainsFunc(fields, func(f stream.Field) bool {

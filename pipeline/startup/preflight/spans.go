@@ -153,7 +153,7 @@ func (c *check) warnOfSpans(ctx context.Context, plan *planner.Spans, topic *Top
 			}
 			f := finding.New(finding.SpansLost, "%s This affects %d of the last %s in topic %s (for example: %s). %s",
 				sentence(lost.What), n, words.Plural(len(declared), "span"), topic.Name, lost.Example, sentence(lost.Advice)).Advising(cure)
-			f = finding.Quoting(f, lost.Example, fmt.Sprintf("offset %d of partition %d", entries[n-1].Offset, entries[n-1].Partition))
+			f = f.Quoting(lost.Example, fmt.Sprintf("offset %d of partition %d", entries[n-1].Offset, entries[n-1].Partition))
 			c.report.Findings = append(c.report.Findings, f.Keyed(outcome, n).At(c.plan.Spec, "window.from"))
 		}
 	}

@@ -18,7 +18,7 @@ import (
 // eval, test and the worker. loaded has all pipelines of its spec. How it fits its first stages is left to StageFindings
 // and StageFields, because plan and the worker combine those with what the topics show.
 func SpecFindings(plan *planner.Plan, loaded []*planner.Plan) []finding.Finding {
-	return slices.Concat(TableWarnings(plan), planner.PriceWarnings(plan), SliceWarnings(plan, loaded),
+	return slices.Concat(TableWarnings(plan), plan.PriceWarnings(), SliceWarnings(plan, loaded),
 		ExpressionFindings(plan), ignoredSettings(plan), ignoredZones(plan), ambiguousFiles(plan.Spec),
 		weeksInDays(plan.Spec))
 }
@@ -68,13 +68,13 @@ func ambiguousFiles(p spec.Pipeline) (found []finding.Finding) {
 
 // ExpressionFindings returns the part of SpecFindings that is about expressions.
 func ExpressionFindings(plan *planner.Plan) []finding.Finding {
-	return slices.Concat(negationWarnings(plan), expectWarnings(plan), extractNotes(plan), planner.InvisibleNotes(plan),
-		planner.CountWarnings(plan))
+	return slices.Concat(negationWarnings(plan), expectWarnings(plan), extractNotes(plan), plan.InvisibleNotes(),
+		plan.CountWarnings())
 }
 
 // negationWarnings returns the warnings about expressions whose leading ! YAML has dropped.
 func negationWarnings(plan *planner.Plan) (found []finding.Finding) {
-	for _, e := range spec.DroppedNegations(plan.Spec) {
+	for _, e := range plan.Spec.DroppedNegations() {
 		found = append(found, finding.FromError(finding.SettingIgnored, e))
 	}
 	return found
@@ -146,7 +146,7 @@ func ignoredSettings(plan *planner.Plan) (found []finding.Finding) {
 			moot{s.Spec.Path + ".fields", bare, noOperations},
 			moot{s.Spec.Path + ".exclude_fields", bare, noOperations},
 			moot{s.Spec.Path + ".booleans", bare, noOperations},
-			moot{s.Spec.Path + ".booleans", !bare && !planner.SelectsUnlisted(s), "it applies only to globs and the default " +
+			moot{s.Spec.Path + ".booleans", !bare && !s.SelectsUnlisted(), "it applies only to globs and the default " +
 				"selection, and a boolean that fields lists by name is aggregated anyway"},
 			moot{s.Spec.Path + ".key", !s.ReadsKey(), "nothing reads $key"},
 			moot{s.Spec.Path + ".registry", !s.Spec.NeedsRegistry() && !s.ReadsKey(), "the format of the source " +
@@ -168,7 +168,7 @@ func ignoredSettings(plan *planner.Plan) (found []finding.Finding) {
 // ignoredZones warns of a time zone beside a time that is derived with epoch.
 func ignoredZones(plan *planner.Plan) (found []finding.Finding) {
 	check := func(path string, s *planner.Source) {
-		if planner.TimeIsFromEpoch(s) && s.Spec.Time.Timezone != nil {
+		if s.TimeIsFromEpoch() && s.Spec.Time.Timezone != nil {
 			found = append(found, Ignored(plan.Spec, path+".timezone", "derived field %s is a Unix time, and epoch "+
 				"reads a time without an offset as UTC. If your times are local, derive the string without epoch. Otherwise "+
 				"remove timezone.", s.Spec.Time.Field))

@@ -132,7 +132,7 @@ func alternatives(source *planner.Source, name string, fields []string) string {
 
 func didYouMeanField(source *planner.Source, name string, fields []string) string {
 	isPattern := func(field string) bool { return strings.Contains(field, "*") }
-	return planner.DidYouMeanField(source, "", name, slices.DeleteFunc(slices.Clone(fields), isPattern))
+	return source.DidYouMeanField("", name, slices.DeleteFunc(slices.Clone(fields), isPattern))
 }
 
 // inputs returns what is known of the records that a pipeline reads. later has the stages that have led to this one,

@@ -13,7 +13,7 @@ func meanNotes(reader *planner.Plan, loaded []*planner.Plan) (found []finding.Fi
 	for _, topic := range reader.Exact() {
 		source, _ := reader.SourceOf(topic)
 		for _, writer := range stages.ResultWriters(topic, loaded) {
-			name := planner.AveragedMean(reader, source, writer, StageFields{Loaded: loaded}.fieldsOf(topic, writer, nil))
+			name := reader.AveragedMean(source, writer, StageFields{Loaded: loaded}.fieldsOf(topic, writer, nil))
 			if name == "" || writer.Spec.Window.Kind() != spec.KindClock {
 				continue
 			}

@@ -40,7 +40,7 @@ func StageFindings(reader *planner.Plan, loaded []*planner.Plan) []finding.Findi
 func obstacleFinding(link stages.Link) (_ finding.Finding, loses bool) {
 	reader := link.Reader.Spec
 	writer := link.Writer.Spec
-	source := planner.SourceSpec(link.Reader, link.Topic)
+	source := link.Reader.SourceSpec(link.Topic)
 	risk := Disorder(link)
 	var cause, action string
 	var edit advice.Advice
@@ -86,7 +86,7 @@ func unordered(reader *planner.Plan, topic, writer, cause, risk, action string) 
 	f := finding.New(finding.StageUnordered, "Pipeline %s cannot follow the commits of pipeline %s, which writes topic %s, "+
 		"because %s. It estimates its watermark from the records instead, and can lose results as late when %s. %s",
 		reader.Spec.Name, writer, topic, cause, risk, action)
-	return f.Keyed(topic, risk).On(topic).At(reader.Spec, planner.SourceSpec(reader, topic).Path)
+	return f.Keyed(topic, risk).On(topic).At(reader.Spec, reader.SourceSpec(topic).Path)
 }
 
 // The occasions on which results reach a second stage out of order.
@@ -174,7 +174,7 @@ func timeFields(link stages.Link) []string {
 // itself for all other fields.
 func meaningOf(field string, writer *planner.Plan) string {
 	for i, a := range writer.Aggregates {
-		tree, calls := planner.FormulaOf(a)
+		tree, calls := a.Formula()
 		if writer.Spec.Aggregates[i].Name != field || len(calls) != 1 {
 			continue
 		}

@@ -38,7 +38,7 @@ func countedUpdates(reader *planner.Plan, topic string, revises bool) []finding.
 	source, _ := reader.SourceOf(topic)
 	s := reader.Spec.Sources[source]
 	readsStatus := slices.ContainsFunc(reader.Named(source), func(f planner.NamedField) bool { return f.Path == stream.StatusField })
-	where := planner.FilterOf(reader.Sources[source])
+	where := reader.Sources[source].WhereTree()
 	keepsRevised := revises && slices.Contains(unequalTo(where, `"partial"`), stream.StatusField) && unequalTo(where, `"revised"`) == nil
 	counting := reader.CountingFunctions()
 	if len(counting) == 0 || readsStatus && !keepsRevised {

@@ -83,7 +83,7 @@ func misalignment(link stages.Link, outer *planner.Plan, now time.Time) (_ findi
 // isTimedByWindow reports whether the reader of a link dates each result by a time in that result's window. With any
 // other time, the specs do not show which results share a window.
 func isTimedByWindow(link stages.Link) bool {
-	source := planner.SourceSpec(link.Reader, link.Topic)
+	source := link.Reader.SourceSpec(link.Topic)
 	if source.Time == nil {
 		return true
 	}
@@ -98,7 +98,7 @@ func isTimedByWindow(link stages.Link) bool {
 // endAsEventTime returns the field from which the reader of a link takes its event time, and whether sink.time or
 // sink.timestamps makes that field the end of the writer's windows.
 func endAsEventTime(link stages.Link) (field string, isEnd bool) {
-	source := planner.SourceSpec(link.Reader, link.Topic)
+	source := link.Reader.SourceSpec(link.Topic)
 	if source.Time == nil {
 		return "", false
 	}

@@ -80,7 +80,7 @@ func replaced(c *check, usable Topics) (deployed *checkpoint.Checkpoint) {
 		k, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
 		switch {
 		case err != nil:
-		case !checkpoint.TakesOtherRecords(&k, c.plan.Fingerprint, c.plan.Settings):
+		case !k.TakesOtherRecords(c.plan.Fingerprint, c.plan.Settings):
 			return nil
 		case deployed == nil || k.CommittedThrough > deployed.CommittedThrough:
 			deployed = &k
@@ -157,6 +157,6 @@ func standBy(ctx context.Context, c *check, a *Topic, o *localrun.Outcome) *Stan
 	err := stream.Stopf("this version of the spec can use none of the last %d records, so it does not take "+
 		"over from the deployed version. The first bad record is at offset %d of topic %s, partition %d: %s",
 		o.Records(), first.Offset, first.Partition.Topic, first.Partition.ID, first.Reason)
-	mark := func(f finding.Finding) finding.Finding { return finding.QuotingReason(f, first.Reason) }
+	mark := func(f finding.Finding) finding.Finding { return f.QuotingReason(first.Reason) }
 	return &StandBy{&quoting{err, mark}, path}
 }

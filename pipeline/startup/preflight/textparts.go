@@ -35,7 +35,7 @@ func (c *check) warnOfTextParts(ctx context.Context) {
 				position = "those in the file of topic " + line.Topic
 			}
 			f := finding.New(finding.FieldNotSeen, "Derived field %s has no value in any recent record, such as %s.", part.Name, example)
-			f = finding.Quoting(f, example, position)
+			f = f.Quoting(example, position)
 			if part.IsGroup {
 				f.Message += " The records then fall into the same group. Compare the expression with the line."
 			} else {

@@ -34,7 +34,7 @@ func checkTimeUnits(ctx context.Context, c *check, all Topics) {
 			if !cure.IsZero() {
 				instead += ". If so, write "
 			}
-			mark := func(f finding.Finding) finding.Finding { return finding.Quoting(f, reason, instead) }
+			mark := func(f finding.Finding) finding.Finding { return f.Quoting(reason, instead) }
 			a.refuse(&located{withCode(finding.WrongTimeUnit, "", &quoting{stream.StopAt(wrong), mark})})
 		}
 	}

@@ -29,7 +29,7 @@ func (c *check) findTopics(ctx context.Context) (kadm.TopicDetails, error) {
 	}
 	var found Topics
 	for name, d := range list {
-		if !c.reads(name) && c.plan.Matches(name, c.Writers) && IsSelected(c.Known, c.plan, name) {
+		if !c.reads(name) && c.plan.Matches(name, c.Writers) && c.Known.IsSelected(c.plan, name) {
 			found = append(found, c.newTopic(d))
 		}
 	}
@@ -79,7 +79,7 @@ func (c *check) unlisted(ctx context.Context, list kadm.TopicDetails) (all Topic
 	slices.Sort(names)
 	names = slices.DeleteFunc(slices.Compact(names), func(name string) bool {
 		_, listed := list[name]
-		return listed || c.reads(name) || !IsSelected(c.Known, c.plan, name) ||
+		return listed || c.reads(name) || !c.Known.IsSelected(c.plan, name) ||
 			slices.ContainsFunc(c.Writers, func(p *planner.Plan) bool { return p.Writes(name) })
 	})
 	missing, errs := c.cluster.Missing(ctx, names)

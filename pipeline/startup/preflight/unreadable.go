@@ -22,21 +22,21 @@ import (
 type unreadableRecords = map[stream.Partition]*checkpoint.Unreadable
 
 // RememberUnreadable makes later checks try the record at which a worker has stopped, if that is what err says.
-func RememberUnreadable(m *Memory, err error) {
+func (m *Memory) RememberUnreadable(err error) {
 	if met, ok := errors.AsType[*checkpoint.Unreadable](err); ok {
 		m.unreadable[met.Partition] = met
 	}
 }
 
 // AcceptsUnreadable reports whether err is about an unreadable record whose windows a start has decided to skip.
-func AcceptsUnreadable(o checkpoint.Origin, err error) bool { return checkpoint.IsAccepted(o, err) }
+func AcceptsUnreadable(o checkpoint.Origin, err error) bool { return o.IsAccepted(err) }
 
 // checkUnreadable excludes the sinks whose open windows need unreadable records, unless that loss is accepted.
 func (c *check) checkUnreadable(ctx context.Context, all Topics, positions []checkpoint.Position) {
 	accepts := c.report.Origin.AcceptOffsets && c.Running == nil
 	lost := c.findUnreadable(ctx, positions, accepts)
 	if accepts {
-		checkpoint.AcceptUnreadable(&c.report.Origin, lost)
+		c.report.Origin.AcceptUnreadable(lost)
 		return
 	}
 	for _, shared := range all.BySink() {
@@ -60,10 +60,10 @@ func (c *check) findUnreadable(ctx context.Context, positions []checkpoint.Posit
 	for i := range positions {
 		pos := &positions[i]
 		source, _ := c.plan.SourceOf(pos.Topic)
-		tried := checkpoint.CountedOffsets(pos)
+		tried := pos.CountedOffsets()
 		met := c.Memory.unreadable[pos.Partition]
 		switch {
-		case met != nil && checkpoint.NeedsRecord(pos, met):
+		case met != nil && pos.NeedsRecord(met):
 			lost[pos.Partition] = met // It counts as unreadable until it has been decoded.
 			tried.From = met.Offset
 		case tried.From >= tried.To:
@@ -87,13 +87,13 @@ func (c *check) findUnreadable(ctx context.Context, positions []checkpoint.Posit
 		return serde
 	}
 	logs := c.cluster.Logs(ctx, cluster.NewClock()).Decoding(trial)
-	cluster.DecodeEach(logs, unread, c.Limits.Registry+c.Limits.Schema, func(offset int64, b stream.Batch) {
+	logs.DecodeEach(unread, c.Limits.Registry+c.Limits.Schema, func(offset int64, b stream.Batch) {
 		if met := lost[b.Partition]; met != nil && met.Offset == offset {
 			delete(lost, b.Partition)
 		}
 		for _, bad := range b.Bad {
 			found := &checkpoint.Unreadable{Partition: b.Partition, Offset: bad.Offset, Schema: bad.Schema}
-			if bad.Unknown && checkpoint.NeedsRecord(positionOf[b.Partition], found) {
+			if bad.Unknown && positionOf[b.Partition].NeedsRecord(found) {
 				lost[b.Partition] = found
 			}
 		}

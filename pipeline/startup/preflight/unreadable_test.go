@@ -40,7 +40,7 @@ func TestReplayOfRecordsWithoutASchema(t *testing.T) {
 
 		met := &checkpoint.Unreadable{Partition: stream.Partition{Topic: "t"}, Offset: 1, Schema: 2}
 		memory := preflight.NewMemory()
-		preflight.RememberUnreadable(memory, fmt.Errorf("stopped: %w", met))
+		memory.RememberUnreadable(fmt.Errorf("stopped: %w", met))
 		refused := s.with(byWorker, remembering(memory)).check("the worker has stopped at it", settings, finding.OffsetsUnusable)
 		accepted := s.with(byWorker, accepting).check("--accept-offsets tries all records", settings)
 		if preflight.AcceptsUnreadable(refused.Origin, met) || !preflight.AcceptsUnreadable(accepted.Origin, met) {

@@ -29,9 +29,9 @@ func (s *session) addArrays(l *planner.Layout, src *source, offsets []int64) {
 		}
 	}
 	for _, name := range met {
-		isOther := func(f stream.Field) bool { return stream.ArrayOf(f) != name }
-		listed := slices.DeleteFunc(planner.ListedArrays(s.plan, source), isOther)
-		for _, f := range slices.Concat(listed, planner.JoiningArrays(s.plan, source, name)) {
+		isOther := func(f stream.Field) bool { return f.ArrayPath() != name }
+		listed := slices.DeleteFunc(s.plan.ListedArrays(source), isOther)
+		for _, f := range slices.Concat(listed, s.plan.JoiningArrays(source, name)) {
 			if err := l.Add(f); err != nil {
 				panic(err)
 			}
@@ -104,8 +104,8 @@ func (s *session) withArraysApart(r stream.Result) stream.Result {
 			}
 			field := fields[i/operations]
 			op := i % operations
-			number := slices.Index(arrayFields, arrayField{stream.ArrayOf(field), field.Elements == stream.AllElements})
-			a := stream.ArrayResult{Source: source, Index: number*operations + op, Values: stream.ArrayAt(&own, source, i)}
+			number := slices.Index(arrayFields, arrayField{field.ArrayPath(), field.Elements == stream.AllElements})
+			a := stream.ArrayResult{Source: source, Index: number*operations + op, Values: own.ArrayAt(source, i)}
 			if field.Elements == stream.AllElements && !equal([]float64{v}, empty[op:][:1]) {
 				a.Values = []float64{v}
 			}

@@ -70,7 +70,7 @@ func (s *source) fillQuantities(c stream.Column, b *stream.Batch) {
 		case q == negativeQuantity:
 			b.Numbers[c.Slot][row] = -1
 		default:
-			stream.SetMistyped(b, &c, row)
+			b.SetMistyped(&c, row)
 		}
 	}
 }

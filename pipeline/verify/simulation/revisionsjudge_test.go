@@ -98,7 +98,7 @@ func (r *revisionsJudge) attend(s *session) (busy bool) {
 	case w.script.untilEnd && !s.worker.Finished(), !w.script.untilEnd && p != nil && w.now < p.until:
 		return false
 	}
-	marked := engine.Unrevised(s.worker)
+	marked := s.worker.Unrevised()
 	if len(marked) > 0 {
 		r.start(s, marked[w.Int64N(int64(len(marked)))])
 	}
@@ -106,7 +106,7 @@ func (r *revisionsJudge) attend(s *session) (busy bool) {
 }
 
 func (r *revisionsJudge) start(s *session, id engine.ShardID) {
-	revision, _ := engine.BeginRevision(s.worker, id)
+	revision, _ := s.worker.BeginRevision(id)
 	j := r.sizes[slices.IndexFunc(r.sizes, func(j *sizeJudge) bool { return j.place(s) == id.Size })]
 	l := j.ledgers[slices.IndexFunc(j.ledgers, func(l *shardModel) bool { return s.plan.Sizes()[id.Size].Shard(l.books[0].id) == id.Name })]
 	if s.script.spec.Updates.Revise == 0 {
@@ -233,14 +233,14 @@ func (r *revisionsJudge) makeAnew(topic string) {
 }
 
 func (r *revisionsJudge) end(s *session, p *playedPass) {
-	if !engine.Owns(s.worker, p.ShardID) {
+	if !s.worker.Owns(p.ShardID) {
 		r.note(passesOrphaned, 1)
 	}
 	if r.w.chance(15) {
 		r.note(passesFailed, 1)
 	} else {
 		r.done = append(r.done, *p)
-		engine.EndRevision(s.worker, p.ShardID)
+		s.worker.EndRevision(p.ShardID)
 	}
 	p.l, p.until = nil, r.w.now+r.w.between(0, 2*sec)
 }

@@ -162,7 +162,7 @@ func (r *rollupJudge) located(s *session, positions []checkpoint.Position) {
 func (j *sizeJudge) skipsForOldTopic(s *session, l *shardModel, pos checkpoint.Position) bool {
 	recreated := slices.ContainsFunc(l.books, func(b *partitionModel) bool { return j.w.anew[b.id.Topic] > 0 })
 	resumes := j.w.script.loss != 0 && !l.begun()
-	skipped := checkpoint.WritesAfter(&pos.Checkpoint)
+	skipped := pos.Checkpoint.WritesAfter()
 	named := pos.Incomplete == skipped
 	// A size with an empty sink starts as a new pipeline does, and start: latest does not ask for these windows.
 	unwanted := !l.follows && j.s.spec.Start.Kind == spec.StartLatest
@@ -222,7 +222,7 @@ func (j *sizeJudge) checkTotals(s *session, counts map[stream.Partition]engine.C
 	}
 	for id, n := range counts {
 		want := j.totals[s][id]
-		if got := engine.Sizes(s.worker)[j.place(s)].Totals()[id]; j.s.repeating.alike(got) != j.s.repeating.alike(want) {
+		if got := s.worker.Sizes()[j.place(s)].Totals()[id]; j.s.repeating.alike(got) != j.s.repeating.alike(want) {
 			j.violate("V3: %s: %v: counts of %v are %+v, should be %+v", s, id, j.size, got, want)
 		}
 		want.Add(n)

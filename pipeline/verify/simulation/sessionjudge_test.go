@@ -166,7 +166,7 @@ func (j *sessionJudge) findAgain(s *session, l *shardModel, books []*partitionMo
 			continue
 		}
 		pos := s.taken[b.id]
-		stored := checkpoint.SessionsOf(&pos.Checkpoint)
+		stored := pos.Checkpoint.Sessions()
 		sh.unread[b.index] = stored.Horizon // only for the counts
 		b.largest = none
 		if j.forgetsTimes(l.script, pos, b.id.Topic) {
@@ -189,7 +189,7 @@ func (j *sessionJudge) findAgain(s *session, l *shardModel, books []*partitionMo
 // originals.
 func (j *sessionJudge) replayRepeats(l *shardModel, b *partitionModel, pos checkpoint.Position) {
 	sh := j.shard(l)
-	stored := checkpoint.SessionsOf(&pos.Checkpoint)
+	stored := pos.Checkpoint.Sessions()
 	sh.samples = slices.DeleteFunc(sh.samples, func(s sample) bool {
 		return s.from == b.index && s.offset >= pos.Checkpoint.Replay && s.at >= stored.Horizon
 	})
@@ -203,7 +203,7 @@ func (j *sessionJudge) readAgain(l *shardModel, b *partitionModel, pos checkpoin
 	sh := j.shard(l)
 	bar := sh.bar(b)
 	old, _ := readMetadata(pos.Metadata, pos.Offset)
-	stored := checkpoint.SessionsOf(&pos.Checkpoint)
+	stored := pos.Checkpoint.Sessions()
 	clear(b.groups)
 	b.lostOriginals = false
 	for o := from; o < b.done; o++ {
@@ -263,11 +263,11 @@ func (j *sessionJudge) begin(s *session, l *shardModel, b *partitionModel) {
 	if k.Skipped != none && (pos.Takeover != nil || start == spec.StartTime || start == spec.StartAgo) {
 		j.seen["caught up"]++
 		j.shard(l).catchUp = k.Skipped
-		j.shard(l).unread[b.index] = checkpoint.SessionsOf(k).Horizon // only for the counts
+		j.shard(l).unread[b.index] = k.Sessions().Horizon // only for the counts
 		j.readTo(l, b, pos.Offset, nil)
 	}
 	if b.replaced && l.closed <= j.shard(l).catchUp { // A recreated topic goes on catching up.
-		j.shard(l).unread[b.index] = checkpoint.SessionsOf(k).Horizon // only for the counts
+		j.shard(l).unread[b.index] = k.Sessions().Horizon // only for the counts
 	}
 	j.shard(l).leftOut[b.index] = 0
 	if b.done < pos.Offset {

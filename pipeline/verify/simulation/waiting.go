@@ -56,7 +56,7 @@ func (s *script) patience() int64 {
 // beginWaiting is called before the first step of a session's worker.
 func (s *session) beginWaiting() {
 	if s.script.waiting != nil && s.script.untilEnd {
-		engine.ScanFirst(s.worker)
+		s.worker.ScanFirst()
 	}
 }
 
@@ -67,8 +67,8 @@ func (s *session) attendWaiting() {
 		return
 	}
 	s.scan()
-	for _, size := range engine.Sizes(s.worker) {
-		for _, shortening := range engine.TakeShortenings(size) {
+	for _, size := range s.worker.Sizes() {
+		for _, shortening := range size.TakeShortenings() {
 			s.w.logf("%s: waits less: %+v", s, shortening)
 			n.shortenings[shortening.Limit]++
 		}
@@ -77,16 +77,16 @@ func (s *session) attendWaiting() {
 	case !n.memoryRunsShort:
 	case n.chance(2):
 		s.w.logf("%s: is short of memory", s)
-		engine.WaitLess(s.worker)
+		s.worker.WaitLess()
 	case n.chance(1):
 		s.w.logf("%s: has enough memory", s)
-		engine.WaitFully(s.worker)
+		s.worker.WaitFully()
 	}
 }
 
 // scan shows the worker the event times of the records that it asks for, in batches of any length.
 func (s *session) scan() {
-	ranges := engine.TakeUnscanned(s.worker)
+	ranges := s.worker.TakeUnscanned()
 	for _, src := range s.script.sources { // The order of a map would not follow from the seed.
 		r := ranges[src.id]
 		for from := r.From; from < r.To; {
@@ -97,7 +97,7 @@ func (s *session) scan() {
 					b.Times = append(b.Times, s.script.when(src.id.Topic, e))
 				}
 			}
-			engine.NoteScanned(s.worker, &b)
+			s.worker.NoteScanned(&b)
 			from = b.Next
 		}
 	}

@@ -141,7 +141,7 @@ func (a *account) noteResult(r *stream.Result, reason decision.Reason, stored st
 		a.holdWindow(r.Sink, window)
 	case decision.LowerTotal:
 		a.noteKeptWindow(reason, window)
-		a.worseWindows[stream.IDOf(r).Closes] = true
+		a.worseWindows[r.ID().Closes] = true
 	case decision.Conflict:
 		if !stored.exists { // --only-missing would not have written the others anyway.
 			a.noteKeptWindow(reason, window)

@@ -68,7 +68,7 @@ func (c conflicts) noteRecord(r *kgo.Record, windows *windowRange) {
 func (c conflicts) overlapOf(window []stream.Result) decision.Overlap {
 	first := &window[0]
 	origin := resultOrigin{sink: first.Sink, shard: first.Shard}
-	existing := c.groups[shardWindow{origin, stream.IDOf(first).Closes}]
+	existing := c.groups[shardWindow{origin, first.ID().Closes}]
 	overlap := decision.Overlap{HasOtherSize: c.otherSizes.overlap(first, periodOf(first)), HasResults: len(existing) > 0}
 	if !overlap.HasResults {
 		return overlap

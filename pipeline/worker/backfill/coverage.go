@@ -39,7 +39,7 @@ func (c *coverage) noteShard(ids []stream.Partition, windows *windowRange) {
 	anyShard := resultOrigin{sink: windows.sink}
 	c.byOrigin[anyShard] = append(c.byOrigin[anyShard], windows)
 	for _, id := range ids {
-		c.byOrigin[resultOrigin{sink: windows.sink, shard: stream.ShardName(id)}] = []*windowRange{windows}
+		c.byOrigin[resultOrigin{sink: windows.sink, shard: id.ShardName()}] = []*windowRange{windows}
 	}
 }
 

@@ -20,7 +20,7 @@ func (r *testedRun) unclosed() string {
 }
 
 func inShard(partition int32, r *stream.Result) *stream.Result {
-	r.Shard = stream.ShardName(stream.Partition{Topic: "t1", ID: partition})
+	r.Shard = stream.Partition{Topic: "t1", ID: partition}.ShardName()
 	return r
 }
 

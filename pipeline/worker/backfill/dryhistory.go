@@ -28,7 +28,7 @@ type shardHistory struct {
 
 // findHistory returns the history of the shard whose partitions are ids.
 func (l *locator) findHistory(ids []stream.Partition) (shardHistory, error) {
-	history := shardHistory{Unchanged: checkpoint.UnchangedIn(l.rules, ids, l.live), deletedBefore: stream.None, heldSamplesThrough: stream.None}
+	history := shardHistory{Unchanged: l.rules.Unchanged(ids, l.live), deletedBefore: stream.None, heldSamplesThrough: stream.None}
 	if before, hasLostTopic := l.deletedBefore[l.plan.Shard(ids[0])]; hasLostTopic {
 		history.deletedBefore = before
 	}

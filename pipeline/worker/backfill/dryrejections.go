@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/core/warned"
 )
@@ -103,7 +102,7 @@ func (l *recordLister) noteDismissed(p *scannedPartition, b *stream.Batch) {
 	}
 	plan := l.windows.plan
 	l.listed.dismissWarnings = append(l.listed.dismissWarnings, plan.CheckDismissed(b)...)
-	for _, row := range planner.DismissedRows(plan, b) {
+	for _, row := range plan.DismissedRows(b) {
 		l.listed.dismissed.add(l.windows, p.windows, recordPlace{b.Partition, b.Offsets[row]}, b.Times[row])
 	}
 }

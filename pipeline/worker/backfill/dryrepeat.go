@@ -16,7 +16,7 @@ import (
 func (d *DryRun) Repeat(ctx context.Context, witness engine.Witness, use func(*stream.Result)) error {
 	return d.repeat(ctx, &repeatClient{use: use}, func(w *engine.Worker) {
 		if witness != nil {
-			engine.SetWitness(w, witness)
+			w.SetWitness(witness)
 		}
 	})
 }

@@ -174,7 +174,7 @@ func (d *DryRun) Compute(ctx context.Context, hooks DryHooks) error {
 	const closeOpenWindows = false // The client's watermarks close exactly the windows that are wanted.
 	worker := NewWorker(t.Plan, client, closeOpenWindows)
 	if hooks.ComparesIDs {
-		engine.ObserveIDs(worker, client.feed.ids.observe)
+		worker.ObserveIDs(client.feed.ids.observe)
 	}
 	d.watchWarnings(worker)
 	if hooks.Begin != nil {

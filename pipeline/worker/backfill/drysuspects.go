@@ -66,10 +66,10 @@ func collectDoubts(listed *listedRecords, ids *seenIDs, w *engine.Worker) Doubts
 		StrayCopies:      ids.strayCopies,
 		Dismissed:        listed.dismissed,
 		BesideUndated:    listed.besideUndated,
-		ReusedIDs:        engine.TakeFaultyIDs(w).Reused,
+		ReusedIDs:        w.TakeFaultyIDs().Reused,
 		HasUncomparedIDs: ids.isFull,
 	}
-	if unchecked := engine.UncheckedRows(w); unchecked.Rows > 0 {
+	if unchecked := w.UncheckedRows(); unchecked.Rows > 0 {
 		_, doubts.UncheckedAdvice = status.ExplainUnchecked(unchecked)
 	}
 	return doubts
@@ -95,7 +95,7 @@ type seenID struct {
 	offset    uint32 // Its low bits are enough to recognise the further rows of a record, which may share its id.
 }
 
-// observe is the observer of engine.ObserveIDs.
+// observe is the observer of Worker.ObserveIDs.
 func (s *seenIDs) observe(from stream.Partition, offset int64, idHash uint64, eventTime int64) {
 	windows := s.layout.windows
 	shard := s.layout.partitions[from].windows

@@ -27,7 +27,7 @@ func (d *DryRun) watchWarnings(w *engine.Worker) {
 			}
 		}
 	}
-	engine.ObserveWarnings(w, note)
+	w.ObserveWarnings(note)
 }
 
 // Warnings returns the times in the requested windows that have a warning. It can be called after Compute.

@@ -105,7 +105,7 @@ func (j *judge) windowFacts(results []stream.Result) decision.Window {
 	window.IsFirst = j.facts.windows.isInFirstWindow(first)
 	window.Overlap = j.sink.conflicts.overlapOf(results)
 	if len(j.sink.ranked) > 0 {
-		window.Ranked = j.sink.ranked[j.ids.windowID(stream.IDOf(first))]
+		window.Ranked = j.sink.ranked[j.ids.windowID(first.ID())]
 	}
 	if len(j.sink.storedResults) > 0 {
 		window.StoredResults = j.sink.storedResults[j.ids.windowKeyOf(first)]

@@ -74,7 +74,7 @@ type locator struct {
 	// these are fetched only once.
 	rules         checkpoint.Rules
 	firstSamples  map[string]int64 // the result of firstSamplesIn
-	deletedBefore map[string]int64 // the result of checkpoint.DeletedTopics
+	deletedBefore map[string]int64 // the result of Rules.DeletedTopics
 
 	left   leftOut
 	found  *layout
@@ -169,7 +169,7 @@ func (l *locator) readHeads(ctx context.Context, ids []stream.Partition) (err er
 	if l.rules.RecreatedEarlier, err = l.findRecreated(ctx); err != nil {
 		return err
 	}
-	l.deletedBefore = checkpoint.DeletedTopics(l.rules, l.live, l.bounds)
+	l.deletedBefore = l.rules.DeletedTopics(l.live, l.bounds)
 	l.found.carryReach = l.rules.Carry.LeadIn.Reach
 	return nil
 }
@@ -370,7 +370,7 @@ func (l *locator) liveCommittedThrough(ids []stream.Partition) int64 {
 	hasLivePipeline := false
 	for _, id := range ids {
 		if committed, ok := l.live[id]; ok {
-			committedThrough = max(committedThrough, checkpoint.WritesAfter(&committed))
+			committedThrough = max(committedThrough, committed.WritesAfter())
 			hasLivePipeline = true
 		}
 	}

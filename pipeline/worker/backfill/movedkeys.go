@@ -51,7 +51,7 @@ func (ids identifier) isFormerShard(shard string) bool {
 }
 
 // formerID returns the id of the former versions of a computed result. Unless keys decide the shards, that is its own id.
-func (ids identifier) formerID(r *stream.Result) resultID { return ids.idOf(stream.IDOf(r), "") }
+func (ids identifier) formerID(r *stream.Result) resultID { return ids.idOf(r.ID(), "") }
 
 // note takes note of a record in a sink that names a shard. last is the last version with its id so far. It is called
 // only if keys decide the shards.

@@ -35,7 +35,7 @@ type outcomes struct {
 
 // windowOf returns the id of a result without its key.
 func windowOf(r *stream.Result) resultID {
-	id := stream.IDOf(r)
+	id := r.ID()
 	id.Key = ""
 	return compactID(id)
 }

@@ -104,7 +104,7 @@ func (r *reporter) logWarnings(w *engine.Worker, lateRecords int64) {
 	r.warnOfRankings()
 	r.warnOfRedated()
 	r.warnOfMissedDuplicates(w)
-	for _, f := range slices.Concat(engine.TakeUnexpected(w), engine.MissWarnings(w)) {
+	for _, f := range slices.Concat(w.TakeUnexpected(), w.MissWarnings()) {
 		r.task.Log.Warn(f.Message+" Some of these records may be from outside the requested range.", "code", string(f.Code))
 	}
 	if r.account.skippedIncompleteSessions {
@@ -216,7 +216,7 @@ func (r *reporter) warnOfMissedDuplicates(w *engine.Worker) {
 		r.task.Log.Warn("The first windows may count duplicates, because retention may have removed the earlier records that " +
 			"deduplication compares them with.")
 	}
-	unchecked := engine.UncheckedRows(w)
+	unchecked := w.UncheckedRows()
 	if unchecked.Rows > 0 {
 		message, advice := status.ExplainUnchecked(unchecked)
 		r.task.Log.Warn("Some "+message+".", "rows", unchecked.Rows, "advice", advice)

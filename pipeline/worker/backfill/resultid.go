@@ -71,7 +71,7 @@ func (ids identifier) idOf(id stream.ResultID, shard string) resultID {
 }
 
 // sinkID is idOf for a computed result.
-func (ids identifier) sinkID(r *stream.Result) resultID { return ids.idOf(stream.IDOf(r), r.Shard) }
+func (ids identifier) sinkID(r *stream.Result) resultID { return ids.idOf(r.ID(), r.Shard) }
 
 // idInSink is idOf for a record of a sink.
 func (ids identifier) idInSink(r *kgo.Record) resultID {
@@ -122,7 +122,7 @@ func (ids identifier) totalsKeyOf(id stream.ResultID, shard string) totalsKey {
 
 // windowKeyOf is totalsKeyOf for a result that is addressed to a sink.
 func (ids identifier) windowKeyOf(r *stream.Result) totalsKey {
-	return ids.totalsKeyOf(stream.IDOf(r), r.Shard)
+	return ids.totalsKeyOf(r.ID(), r.Shard)
 }
 
 // idInUpdates returns the id of a result in an updates topic. windowEnd is in nanoseconds since the epoch. The length of

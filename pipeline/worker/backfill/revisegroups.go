@@ -60,7 +60,7 @@ func (v *versions) hasSuccessor(id resultID, shard []stream.Partition) bool {
 		return false
 	}
 	for _, partition := range shard {
-		if _, exists := v.last[id.inShard(stream.ShardName(partition))]; exists {
+		if _, exists := v.last[id.inShard(partition.ShardName())]; exists {
 			return true
 		}
 	}
@@ -75,7 +75,7 @@ func (g existingGroups) forget(id resultID) {
 
 // revisionOf returns what a revision run has to know about the window of a result.
 func (g existingGroups) revisionOf(windows *coverage, r *stream.Result) decision.Revision {
-	closesMillis := stream.IDOf(r).Closes
+	closesMillis := r.ID().Closes
 	revision := decision.Revision{GroupsInSink: g.inSink[closesMillis], GroupsInUpdates: g.inUpdates[closesMillis]}
 
 	// The basis of a window is the rows, groups, window size and tables with which the live pipeline has written it. A

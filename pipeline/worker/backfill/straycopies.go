@@ -23,7 +23,7 @@ func (j *Job) findStrayCopies(ctx context.Context) error {
 
 	ids := newSeenIDs(j.layout)
 	client := &repeatClient{feed: dryFeed{ids: ids}, use: func(*stream.Result) {}}
-	if err := run.repeat(ctx, client, func(w *engine.Worker) { engine.ObserveIDs(w, ids.observe) }); err != nil {
+	if err := run.repeat(ctx, client, func(w *engine.Worker) { w.ObserveIDs(ids.observe) }); err != nil {
 		return err
 	}
 	j.doubts = Doubts{StrayCopies: ids.strayCopies, HasUncomparedIDs: ids.isFull}

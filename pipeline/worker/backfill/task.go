@@ -39,7 +39,7 @@ func newTask(src Source, request Request) *task {
 		request:     request,
 		traits:      traitsOf(request.Mode),
 		moment:      present{cluster: src.Cluster, liveGroup: src.Known.Group},
-		specVersion: checkpoint.ResultVersion(src.Plan.Fingerprint, src.Plan.Spec.Sink),
+		specVersion: src.Plan.Fingerprint.ResultVersion(src.Plan.Spec.Sink),
 		startedAt:   time.Now().UnixNano(),
 
 		undatedGrace: int64(src.Plan.Spec.Window.Grace),

@@ -45,7 +45,7 @@ func (a *Adviser) commandsFor(topics []string) advice.Commands {
 	if len(named) == len(isSeen) || len(named) > mostNamed {
 		return a.Commands
 	}
-	return advice.ForTopics(a.Commands, named)
+	return a.Commands.ForTopics(named)
 }
 
 // OverwriteCommand returns the command that recomputes some windows.

@@ -8,7 +8,7 @@
 // play days through it in a loop. No result of a pipeline depends on anything here.
 //
 // Two detectors fetch a fact themselves. Losses takes the windows of an outage from the worker, which then forgets them
-// (engine.TakeGap). Arrivals is fed by supervisor/maxsilence.go, and calls back for the last record of a new topic.
+// (Size.TakeGap). Arrivals is fed by supervisor/maxsilence.go, and calls back for the last record of a new topic.
 //
 //	Detector     It is given                        It finds
 //	Arrivals     the end offsets of topics          topics that are silent for longer than max_silence

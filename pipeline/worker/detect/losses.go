@@ -100,7 +100,7 @@ func (l *Losses) Everything() error {
 	var lost, lostRows, usedRows, otherRows int64
 	var reason string
 	for why, loss := range l.before {
-		if !engine.IsLateness(engine.Reason(why)) && loss.Records > 0 {
+		if !engine.Reason(why).IsLateness() && loss.Records > 0 {
 			lost += loss.Records
 			lostRows += loss.Rows
 			reason = loss.Example.Reason

@@ -24,7 +24,7 @@ func newLossStory(t *testing.T) lossStory {
 	adviser := &Adviser{Plan: plan, Outages: &Outages{}, Commands: advice.Commands{Pipeline: "p"}}
 	adviser.Topics = func() []string { return []string{"a", "b"} }
 	adviser.Follows = func(string) bool { return false }
-	return lossStory{NewLosses(adviser)[0], engine.Sizes(engine.NewWorker(plan, nil, false))[0]}
+	return lossStory{NewLosses(adviser)[0], engine.NewWorker(plan, nil, false).Sizes()[0]}
 }
 
 // read counts records of a topic, and returns the findings about those that are lost.

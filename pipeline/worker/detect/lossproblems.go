@@ -208,7 +208,7 @@ func (l *Losses) describe(topic string, why engine.Reason) finding.Finding {
 
 // delayOf returns the sentence that says how late some lost records were, or "" if that is not known.
 func delayOf(lost *engine.Loss) string {
-	delay := time.Duration(engine.LongestDelay(lost))
+	delay := time.Duration(lost.LongestDelay())
 	precision := time.Millisecond
 	for _, unit := range []time.Duration{time.Second, time.Minute, time.Hour, 24 * time.Hour} {
 		if delay >= 10*unit {
@@ -223,7 +223,7 @@ func delayOf(lost *engine.Loss) string {
 
 // senderOf returns the sentence that names the group or key with the most of n late records, or "" if none stands out.
 func (l *Losses) senderOf(lost *engine.Loss, n int64) string {
-	name, hasAll := engine.MainSender(lost)
+	name, hasAll := lost.MainSender()
 	if name == "" {
 		return ""
 	}
@@ -241,11 +241,11 @@ func (l *Losses) senderOf(lost *engine.Loss, n int64) string {
 // outcome says what has become of n lost records.
 func (l *Losses) outcome(why engine.Reason, n int64) string {
 	isDeadLetter := l.plan.Spec.OnError == spec.OnErrorDeadLetter
-	if engine.IsLateness(why) {
+	if why.IsLateness() {
 		isDeadLetter = l.plan.Spec.Late == spec.LateDeadLetter
 	}
 	window := l.plan.Spec.Window
-	mayBePartlyLate := engine.IsLateness(why) && window.Advance > 0 && window.Advance < window.Size
+	mayBePartlyLate := why.IsLateness() && window.Advance > 0 && window.Advance < window.Size
 	switch {
 	case why == engine.Revisable:
 		return "will be counted in revised results"

@@ -61,7 +61,7 @@ func (all *Outages) of(size *planner.Plan) *outage {
 // repair returns the suggested repair for records that were lost for the reason engine.Idle.
 func (l *Losses) repair(size *engine.Size, lost *engine.Loss, now time.Time) *status.Repair {
 	o := l.adviser.Outages.of(l.plan)
-	o.add(engine.TakeGap(size), l.episodes.topics[engine.Idle], now)
+	o.add(size.TakeGap(), l.episodes.topics[engine.Idle], now)
 	from, to := time.Unix(0, o.From).UTC(), time.Unix(0, o.To).UTC()
 	return &status.Repair{Idle: status.IdleFor(lost), From: from, To: to, Command: OverwriteCommand(l.adviser.commandsFor(o.topics), o.Gap)}
 }

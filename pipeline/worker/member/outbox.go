@@ -109,7 +109,7 @@ func (o *outbox) at(i int) *kgo.Record {
 	o.encodeWhile(func() bool { return len(o.encoded.All) <= inPage })
 	r := o.encoded.All[inPage]
 	if o.pageStart > 0 && o.page[inPage].Warnings.Has(stream.OfSingleResults) {
-		engine.CountUnlisted(o.commit, o.page[inPage].Warnings)
+		o.commit.CountUnlisted(o.page[inPage].Warnings)
 	}
 	if o.backfill != nil {
 		r.Headers = o.backfill.Mark(r.Headers, &o.page[inPage])

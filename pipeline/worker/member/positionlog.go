@@ -79,7 +79,7 @@ func (p *Pipeline) logTakeover(plan *planner.Plan, positions []checkpoint.Positi
 		}
 		shard, committedThrough := shards.latest()
 		first := byChanges[key][0]
-		changed := checkpoint.NameChanges(&plan.Spec, checkpoint.StoredFingerprint(&first), first.Takeover.Changed)
+		changed := checkpoint.NameChanges(&plan.Spec, first.StoredFingerprint(), first.Takeover.Changed)
 		attrs := []any{
 			"shard", shard, "differs_in", changed, "closed_through", cluster.Moment(committedThrough),
 			"affected", len(shards),
@@ -91,7 +91,7 @@ func (p *Pipeline) logTakeover(plan *planner.Plan, positions []checkpoint.Positi
 		}
 		p.Problems.Info("This worker is taking over from another version of the pipeline, which differs in "+
 			checkpoint.ListChanges(changed)+".", attrs...)
-		if checkpoint.AdmitsMoreGroups(&first) {
+		if first.AdmitsMoreGroups() {
 			p.Problems.Info("The limit max_groups has risen from 10,000, its default up to release 0.4.0, to 1,000,000. " +
 				"If the old limit was never reached, this changes no result and needs no backfill. Otherwise the " +
 				"rejected records now count if they are read again for an open window or a revision, " +

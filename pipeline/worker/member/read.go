@@ -100,7 +100,7 @@ func (r *reader) connect(offsets map[string]map[int32]kgo.Offset) error {
 		kgo.FetchMaxPartitionBytes(largestFetch()),
 		kgo.FetchMaxBytes(largestFetch()),
 		kgo.MetadataMinAge(r.Timing.MetadataMin),
-		cluster.WatchQuota(r.Cluster),
+		r.Cluster.WatchQuota(),
 	}
 	opts = slices.Concat(r.connectionOptions(), opts, r.Options)
 	if !r.UntilEnd { // Only the fetches of a pipeline that follows new records are spaced out.
@@ -249,7 +249,7 @@ func (r *reader) decodePartition(id stream.Partition, cur *cursor, f kgo.FetchTo
 			progress.chunk = taken
 		}
 		c := progress.chunk
-		n := min(records.Fitting(r.decoder, rest, &c.Buffer), batchLimit)
+		n := min(r.decoder.Fitting(rest, &c.Buffer), batchLimit)
 		err := r.decodeBatch(id, cur, rest[:n], end, c)
 		switch {
 		case errors.Is(err, errNoAnswerYet) && n > 1:

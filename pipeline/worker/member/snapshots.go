@@ -11,7 +11,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/records"
 )
 
 // This file writes the worker's snapshots to the state topic in the background, and prepares those that were loaded.
@@ -75,7 +74,7 @@ func (o *uploadOutcomes) take() []engine.Saved {
 func (m *Membership) upload(uploads []*engine.Upload) {
 	for _, u := range uploads {
 		m.spawn(func() {
-			layout := records.StoredLayout(m.Serde, u.Partition.Topic)
+			layout := m.Serde.StoredLayout(u.Partition.Topic)
 			// The two links are what is written: the layout, and the open windows. The extent is the topic's range of
 			// offsets, and gives only a lower bound of where they begin. Write returns the true offset.
 			pointer, links := u.Links(layout, m.stateTopic.Extent(), m.clock.Now())
@@ -139,7 +138,7 @@ func (m *Membership) restoreLayouts(positions []checkpoint.Position) error {
 			continue
 		}
 		var err error
-		snapshot.Fields, snapshot.Quoted, err = records.RestoreLayout(m.Serde, pos.Topic, snapshot.Layout)
+		snapshot.Fields, snapshot.Quoted, err = m.Serde.RestoreLayout(pos.Topic, snapshot.Layout)
 		if err != nil {
 			return err
 		}

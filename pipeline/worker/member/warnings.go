@@ -97,7 +97,7 @@ func (p *Pipeline) describeWarned(sink string, window *spec.Window, e *warnedEpi
 	}
 	var causes []string
 	for warning := range e.warnings.Each() {
-		causes = append(causes, stream.CauseOf(warning))
+		causes = append(causes, warning.Cause())
 	}
 	codes := e.warnings.Codes()
 	from := cluster.Moment(e.windows.From)

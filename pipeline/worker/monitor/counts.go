@@ -70,7 +70,7 @@ func (w *Watch) Committed(c *engine.Commit, began time.Time, committed bool) {
 		warnedBefore := is.WarnedResults
 		is.WarnedResults = is.WarnedResults.Plus(c)
 		if !maps.Equal(is.WarnedResults, warnedBefore) { // Clean results are not looked at again.
-			status.AddWarnedWindows(is, c, w.plan)
+			is.AddWarnedWindows(c, w.plan)
 		}
 		if is.WarnedResults[string(finding.LookupMisses)] > warnedBefore[string(finding.LookupMisses)] {
 			w.missesWritten = time.Now()

@@ -93,7 +93,7 @@ func (w *Watch) hideSymptoms(is *status.Pipeline) {
 		return
 	}
 	all := is.Problems
-	is.Problems = problems.ActiveExcept(w.Problems, detect.IsSymptomOfOutage)
+	is.Problems = w.Problems.ActiveExcept(detect.IsSymptomOfOutage)
 	is.Symptoms = slices.DeleteFunc(all, func(p problems.Problem) bool { return has(p.Code) || p.Code == finding.ExportBlocked })
 	if !has(finding.ExportBlocked) {
 		is.Exports = slices.Clone(is.Exports)

@@ -25,7 +25,7 @@ func (p *preparer) apply(ctx context.Context, report *preflight.Report) {
 			p.work.Learn(name, sink.Settings)
 		}
 	}
-	replicas := max(p.creator.sourceReplicas.Load(), int64(preflight.MostReplicas(report)))
+	replicas := max(p.creator.sourceReplicas.Load(), int64(report.MostReplicas()))
 	p.creator.sourceReplicas.Store(replicas)
 	errs := p.creator.createSinks(ctx, report)
 	for _, a := range report.Topics.Usable() {

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
@@ -49,7 +48,7 @@ func (b *brokerWatcher) run(ctx context.Context) {
 
 func (b *brokerWatcher) reportQuota() {
 	var found []finding.Finding
-	if cluster.ReadsThrottled(b.cluster) {
+	if b.cluster.ReadsThrottled() {
 		found = append(found, detect.ReadsThrottled())
 	}
 	for _, w := range b.monitor.Watches() {
@@ -61,7 +60,7 @@ func (b *brokerWatcher) reportOutage(ctx context.Context) {
 	var affected []*monitor.Watch
 	var topics []string
 	for _, w := range b.monitor.Watches() {
-		if problems.Has(w.Problems, detect.IsSymptomOfOutage) {
+		if w.Problems.Has(detect.IsSymptomOfOutage) {
 			affected = append(affected, w)
 			topics = append(topics, topicsInUse(w.Status())...)
 		} else {

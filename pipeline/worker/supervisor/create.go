@@ -45,7 +45,7 @@ func (c *creator) createSinks(ctx context.Context, report *preflight.Report) map
 	var kinds []kind
 	alike := map[kind][]string{}
 	for _, name := range names {
-		k := kind{c.plan.SizeOf(name), preflight.DurabilityOf(report, name)}
+		k := kind{c.plan.SizeOf(name), report.DurabilityOf(name)}
 		if alike[k] == nil {
 			kinds = append(kinds, k)
 		}

@@ -73,10 +73,10 @@ func (r *run) join(ctx context.Context) (done bool, err error) {
 	defer m.Close()
 	defer r.reviser.endRevisionRun()
 	w := engine.NewWorker(r.plan, r.between(m), r.cfg.CloseOpen)
-	engine.PauseShards(w)
+	w.PauseShards()
 	if r.cfg.UntilEnd {
-		engine.FollowedSinks(w, r.cfg.sinksWithFollowers(r.plan))
-		engine.ScanFirst(w)
+		w.FollowedSinks(r.cfg.sinksWithFollowers(r.plan))
+		w.ScanFirst()
 	}
 	r.reporter.joined()
 	defer func() { r.reporter.ended(w, done, err) }()
@@ -88,7 +88,7 @@ func (r *run) join(ctx context.Context) (done bool, err error) {
 		if err := w.Step(); err != nil {
 			return false, err
 		}
-		if unscanned := engine.TakeUnscanned(w); len(unscanned) > 0 {
+		if unscanned := w.TakeUnscanned(); len(unscanned) > 0 {
 			if err := r.scan(ctx, w, unscanned); err != nil {
 				return false, err
 			}
@@ -145,11 +145,11 @@ func (r *run) reached(ctx context.Context) (bool, error) {
 func (r *run) tellLeft(w *engine.Worker) {
 	switch {
 	case !r.cfg.CloseOpen || w.Held() == 0:
-	case engine.AwaitsResults(w):
+	case w.AwaitsResults():
 		r.work.Problems.Mention(finding.Problem(finding.WindowsLeftOpen,
 			"Windows stay open despite --close-open, because the first stage still has open windows whose results "+
 				"may belong in them.").Do("Run both stages with --close-open, after these windows have ended."))
-	case engine.HasClockAhead(w):
+	case w.HasClockAhead():
 		r.work.Problems.Mention(finding.Problem(finding.WindowsLeftOpen,
 			"Windows that have not ended yet stay open despite --close-open. A producer's clock is ahead, "+
 				"and other producers may still write into these windows.").Do("Run the pipeline again after they have ended."))

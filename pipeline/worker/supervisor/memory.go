@@ -80,7 +80,7 @@ func (m *memoryMeter) stepped(role workerRole, w *engine.Worker) {
 		return
 	}
 	m.measuredAt[role] = time.Now()
-	footprint := engine.FootprintOf(w)
+	footprint := w.Footprint()
 	// The time may only double, because a goroutine that had to wait for a processor must not put off its next report.
 	m.took[role] = min(time.Since(m.measuredAt[role]), 2*m.took[role]+time.Microsecond)
 	m.report(role, footprint)
@@ -92,9 +92,9 @@ func (m *memoryMeter) limitWait(w *engine.Worker) {
 	switch {
 	case m == nil:
 	case m.account.TakeRequestToWaitLess():
-		engine.WaitLess(w)
+		w.WaitLess()
 	case m.watchdog.HasRoomToWait():
-		engine.WaitFully(w)
+		w.WaitFully()
 	}
 }
 

@@ -69,7 +69,7 @@ func checkedTopics(ctx context.Context, src backfill.Source) (topics, unwritten 
 	// The check takes a sink of an earlier stage that Kafka hides from us for one that has not been created yet.
 	_, denied := src.Cluster.Missing(ctx, src.Plan.Exact())
 	for _, name := range src.Plan.Exact() {
-		if err := denied[name]; err != nil && preflight.IsSelected(src.Known, src.Plan, name) {
+		if err := denied[name]; err != nil && src.Known.IsSelected(src.Plan, name) {
 			return nil, nil, err
 		}
 	}

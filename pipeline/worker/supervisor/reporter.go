@@ -75,7 +75,7 @@ func (r *reporter) stepped(w *engine.Worker) {
 		r.reportRecovery(published)
 	}
 	r.reportSymptoms(w)
-	r.work.ReportStageNews(engine.TakeStageNews(w))
+	r.work.ReportStageNews(w.TakeStageNews())
 	r.reportSpans(w)
 }
 
@@ -85,11 +85,11 @@ func (r *reporter) ended(w *engine.Worker, done bool, err error) {
 	r.reportCounts(w)
 	if done {
 		r.reportUnmatched(true)
-		engine.EndSymptoms(w)
+		w.EndSymptoms()
 		r.reportSymptoms(w)
 	}
 	r.reportSpans(w)
-	for i, size := range engine.Sizes(w) {
+	for i, size := range w.Sizes() {
 		r.losses[i].Ended(size)
 	}
 }
@@ -100,11 +100,11 @@ func (r *reporter) reportCounts(w *engine.Worker) {
 	r.reportShortenings(w)
 	r.reportDuplicates(w)
 	r.reportMisses(w)
-	r.board.Observe(engine.TakeUnexpected(w)...)
+	r.board.Observe(w.TakeUnexpected()...)
 
 	var lost []status.Loss
 	var rollups []status.Rollup
-	for i, size := range engine.Sizes(w) {
+	for i, size := range w.Sizes() {
 		lost = append(lost, r.losses[i].SoFar(size, time.Now())...)
 		if i > 0 {
 			rollups = append(rollups, r.losses[i].Rollup(size))
@@ -115,25 +115,25 @@ func (r *reporter) reportCounts(w *engine.Worker) {
 
 func (r *reporter) reportLosses(w *engine.Worker) {
 	now := time.Now()
-	for i, size := range engine.Sizes(w) {
-		r.board.Observe(r.losses[i].Check(size, engine.TakeLosses(size), now)...)
+	for i, size := range w.Sizes() {
+		r.board.Observe(r.losses[i].Check(size, size.TakeLosses(), now)...)
 	}
 }
 
 func (r *reporter) reportShortenings(w *engine.Worker) {
-	for i, size := range engine.Sizes(w) {
-		for _, shortening := range engine.TakeShortenings(size) {
+	for i, size := range w.Sizes() {
+		for _, shortening := range size.TakeShortenings() {
 			r.board.Observe(detect.ShortenedWait(r.work.Plan.Sizes()[i], shortening, r.work.Commands))
 		}
 	}
 }
 
 func (r *reporter) reportDuplicates(w *engine.Worker) {
-	r.observeEach(r.duplicates.Check(engine.UncheckedRows(w), time.Now()))
-	if lost, ok := engine.TakeLostSchema(w); ok {
+	r.observeEach(r.duplicates.Check(w.UncheckedRows(), time.Now()))
+	if lost, ok := w.TakeLostSchema(); ok {
 		r.board.Observe(detect.LostSchema(lost))
 	}
-	r.observeEach(detect.FaultyIDs(engine.TakeFaultyIDs(w)))
+	r.observeEach(detect.FaultyIDs(w.TakeFaultyIDs()))
 }
 
 func (r *reporter) observeEach(found []finding.Finding) {
@@ -143,12 +143,12 @@ func (r *reporter) observeEach(found []finding.Finding) {
 }
 
 func (r *reporter) reportMisses(w *engine.Worker) {
-	taken := engine.TakeMisses(w)
+	taken := w.TakeMisses()
 	for _, m := range taken {
 		r.watch.AddMisses(m.Lookup.Spec.Name, m.Rows)
 	}
-	r.observeEach(r.misses.Check(taken, engine.HasUncommittedMisses(w), time.Now()))
-	r.unmatched.Follow(engine.TakeMatchings(w), time.Now())
+	r.observeEach(r.misses.Check(taken, w.HasUncommittedMisses(), time.Now()))
+	r.unmatched.Follow(w.TakeMatchings(), time.Now())
 	r.reportUnmatched(false)
 }
 
@@ -225,7 +225,7 @@ func (r *reporter) reportRejoin(err error) {
 }
 
 func (r *reporter) reportGrowth(w *engine.Worker) {
-	switch f, verdict := r.growth.Check(engine.CensusOf(w), &r.work.Plan.Spec, time.Now()); verdict {
+	switch f, verdict := r.growth.Check(w.Census(), &r.work.Plan.Spec, time.Now()); verdict {
 	case detect.Healthy:
 		r.board.Clear(finding.GroupsGrowing)
 	case detect.Harmless:
@@ -249,9 +249,9 @@ func (r *reporter) reportBlocked(stopped []engine.Hold) {
 }
 
 func (r *reporter) reportSymptoms(w *engine.Worker) {
-	for _, s := range r.symptoms.Check(engine.Symptoms(w)) {
+	for _, s := range r.symptoms.Check(w.Symptoms()) {
 		if s.Supersedes != nil {
-			problems.Supersede(r.board, s.Finding, s.Supersedes...)
+			r.board.Supersede(s.Finding, s.Supersedes...)
 		}
 		if s.IsEvent {
 			r.board.Observe(s.Finding)
@@ -265,7 +265,7 @@ func (r *reporter) reportSpans(w *engine.Worker) {
 	if r.spans == nil {
 		return
 	}
-	fresh, lost := r.spans.Check(engine.SpanEntries(w), time.Now())
+	fresh, lost := r.spans.Check(w.SpanEntries(), time.Now())
 	r.board.Observe(lost...)
 	r.watch.CountSpans(fresh, r.spans.Outcomes())
 }

@@ -69,7 +69,7 @@ const stoppedLooks = 6
 // prepareAfter returns final again, unless a topic that was being read is now excluded. In that case the topic may have
 // caused the Stop, and the other topics can continue. All of them continue if --accept-offsets now skips its cause.
 func (r *run) prepareAfter(ctx context.Context, final error) error {
-	preflight.RememberUnreadable(r.preparer.memory, final)
+	r.preparer.memory.RememberUnreadable(final)
 	before := r.work.Topics.Names()
 	if err := r.preparer.prepare(ctx); err != nil {
 		return err

@@ -70,10 +70,10 @@ func (v *reviser) revise(ctx context.Context, w *engine.Worker) (busy bool, err 
 		return true, v.attendRevisionRun(w)
 	}
 	if len(v.round) == 0 && v.isRoundDue(w) {
-		v.round, v.began, v.worked, v.next = engine.Unrevised(w), time.Now(), 0, time.Now().Add(lookEvery)
+		v.round, v.began, v.worked, v.next = w.Unrevised(), time.Now(), 0, time.Now().Add(lookEvery)
 	}
 	for ; len(v.round) > 0 && v.running == nil; v.round = v.round[1:] {
-		if revision, needed := engine.BeginRevision(w, v.round[0]); needed {
+		if revision, needed := w.BeginRevision(v.round[0]); needed {
 			v.running = v.beginRevisionRun(ctx, revision)
 		}
 	}
@@ -83,7 +83,7 @@ func (v *reviser) revise(ctx context.Context, w *engine.Worker) (busy bool, err 
 // isRoundDue reports whether the next round may begin. Under --until-end, it waits until the worker has done all it can.
 func (v *reviser) isRoundDue(w *engine.Worker) bool {
 	if v.cfg.UntilEnd {
-		return w.Finished() || engine.OnlyPausedLeft(w)
+		return w.Finished() || w.OnlyPausedLeft()
 	}
 	return !time.Now().Before(v.next)
 }
@@ -112,14 +112,14 @@ func (v *reviser) attendRevisionRun(w *engine.Worker) error {
 	select {
 	case <-rev.done:
 	default:
-		if !engine.Owns(w, rev.ShardID) {
+		if !w.Owns(rev.ShardID) {
 			rev.cancel()
 		}
 		return nil
 	}
 	switch v.endRevisionRun(); {
 	case rev.err == nil:
-		engine.EndRevision(w, rev.ShardID)
+		w.EndRevision(rev.ShardID)
 		v.tellRevised(rev)
 	case errors.Is(rev.err, context.Canceled):
 	case v.cfg.UntilEnd:

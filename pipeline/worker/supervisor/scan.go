@@ -41,11 +41,11 @@ func (r *run) scan(ctx context.Context, w *engine.Worker, ranges cluster.Ranges)
 		if err := decoder.Decode(ctx, id, batch, &buffer); err != nil {
 			return err
 		}
-		engine.NoteScanned(w, &buffer.Batches[0])
+		w.NoteScanned(&buffer.Batches[0])
 		return nil
 	})
 	if cluster.IsStop(err) || retry.Of(err).Lasting {
-		engine.AbandonScan(w)
+		w.AbandonScan()
 		return nil // The worker meets the same obstacle, but first commits the records before it, and gives better advice.
 	}
 	return err

@@ -46,7 +46,7 @@ func withoutQuotes(write func(io.Writer, *Plan) error) func(io.Writer, *Plan) er
 		public := *p
 		public.Findings = nil
 		for _, f := range p.Findings {
-			public.Findings = append(public.Findings, finding.WithoutQuotes(f))
+			public.Findings = append(public.Findings, f.WithoutQuotes())
 		}
 		public.Pipelines = slices.Clone(p.Pipelines)
 		for i, entry := range p.Pipelines {

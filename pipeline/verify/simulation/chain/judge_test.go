@@ -100,7 +100,7 @@ func (b *broker) expectedCounts() map[resultKey]int64 {
 		for _, id := range g.ids {
 			shard := ""
 			if g.byPartition {
-				shard = stream.ShardName(id)
+				shard = id.ShardName()
 			}
 			for _, e := range b.logs[id] {
 				if !e.counts() {

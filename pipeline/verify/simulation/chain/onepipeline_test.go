@@ -43,7 +43,7 @@ func (w window) holds(t int64) bool { return w.start <= t && t < w.end }
 
 func (s *stage) shardOf(id stream.Partition) string {
 	if s.byPartition {
-		return stream.ShardName(id)
+		return id.ShardName()
 	}
 	return ""
 }

@@ -61,7 +61,7 @@ func (g *group) newWorker(origin checkpoint.Origin, closeOpen bool) *worker {
 				sinks = append(sinks, link.Topic)
 			}
 		}
-		engine.FollowedSinks(w.engine, sinks)
+		w.engine.FollowedSinks(sinks)
 	}
 	return w
 }

@@ -104,11 +104,11 @@ func (r row) column(c stream.Column) (encoded []byte) {
 
 // addArrays adds arrays to a layout in the order in which some records show them, which differs from worker to worker.
 func (b *broker) addArrays(l *planner.Layout, records []record) {
-	listed := planner.ListedArrays(b.plan, 0)
+	listed := b.plan.ListedArrays(0)
 	for _, rec := range records {
 		for _, r := range rec.rows {
 			for _, f := range listed {
-				if r.array(stream.ArrayOf(f)) == nil {
+				if r.array(f.ArrayPath()) == nil {
 					continue
 				}
 				if err := l.Add(f); err != nil {
@@ -191,7 +191,7 @@ func (r *written) valuesOf(item string, operations []string, op int) []float64 {
 	place := field*len(operations) + op
 	switch {
 	case !stream.HasEvery(item):
-		return stream.ArrayAt(&r.Result, 0, place)
+		return r.Result.ArrayAt(0, place)
 	case field < 0 || place >= len(r.Fields[0]): // The worker had not met the array.
 		return []float64{operation(operations[op], nil)}
 	}

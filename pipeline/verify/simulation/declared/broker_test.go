@@ -228,7 +228,7 @@ func (b *broker) newSession(untilEnd bool) *session {
 	s.layout = b.plan.NewLayout(0)
 	s.worker = engine.NewWorker(b.plan, s, false)
 	if untilEnd && b.hasDefaultWait {
-		engine.ScanFirst(s.worker)
+		s.worker.ScanFirst()
 	}
 	return s
 }

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/tools/testsize"
-	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/verify/simulation/seeds"
@@ -188,7 +187,7 @@ func (s *schedule) runHistory() error {
 
 // attendWaiting does what the owner of a worker does for the default wait after each step.
 func (s *session) attendWaiting() {
-	ranges := engine.TakeUnscanned(s.worker)
+	ranges := s.worker.TakeUnscanned()
 	for _, id := range s.ids { // The order of a map would not follow from the seed.
 		r := ranges[id]
 		for from := r.From; from < r.To; {
@@ -197,18 +196,18 @@ func (s *session) attendWaiting() {
 				b.Offsets = append(b.Offsets, offset)
 				b.Times = append(b.Times, s.logs[id][offset].rows[0].at)
 			}
-			engine.NoteScanned(s.worker, &b)
+			s.worker.NoteScanned(&b)
 			from = b.Next
 		}
 	}
 	if !s.memoryRunsShort {
 		return
 	}
-	s.seen[waitShortened] += len(engine.TakeShortenings(engine.Sizes(s.worker)[0]))
+	s.seen[waitShortened] += len(s.worker.Sizes()[0].TakeShortenings())
 	switch {
 	case s.oneIn(20):
-		engine.WaitLess(s.worker)
+		s.worker.WaitLess()
 	case s.oneIn(40):
-		engine.WaitFully(s.worker)
+		s.worker.WaitFully()
 	}
 }

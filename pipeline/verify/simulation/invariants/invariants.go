@@ -41,13 +41,13 @@ func (m *Monitor) Err() error { return m.broken }
 
 // CheckWorker checks a worker whose Step has just returned nil.
 func (m *Monitor) CheckWorker(w *engine.Worker) {
-	m.check(func() error { return engine.CheckInvariants(w, &m.earlier) })
+	m.check(func() error { return w.CheckInvariants(&m.earlier) })
 }
 
 // CheckPositions checks the positions that were located for a worker.
 func (m *Monitor) CheckPositions(positions []checkpoint.Position) {
 	for i := range positions {
-		m.check(func() error { return checkpoint.CheckPosition(&positions[i]) })
+		m.check(func() error { return positions[i].CheckPosition() })
 	}
 }
 

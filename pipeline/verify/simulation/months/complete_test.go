@@ -46,7 +46,7 @@ func (o *operator) doubtful(id stream.Partition) int64 {
 func (o *operator) lastPassedOver(id stream.Partition) int64 {
 	latest := int64(stream.None)
 	c, committed := o.commits[id]
-	if !committed || !checkpoint.Foreign(c) {
+	if !committed || !c.IsForeign() {
 		return latest
 	}
 	for _, r := range o.logs[id].records[:c.Offset] {
@@ -92,7 +92,7 @@ func (o *operator) doubtfulByLog(id stream.Partition) int64 {
 // readsTheLog reports whether a position builds its open windows from the log alone, although the last commit did
 // not ask for that, or there is none.
 func readsTheLog(pos *checkpoint.Position) bool {
-	isForeign := checkpoint.Foreign(checkpoint.Committed{Offset: pos.Offset, Metadata: pos.Metadata})
+	isForeign := checkpoint.Committed{Offset: pos.Offset, Metadata: pos.Metadata}.IsForeign()
 	return pos.Snapshot == nil && (!pos.Committed || pos.Added || pos.Takeover != nil || isForeign)
 }
 

@@ -178,7 +178,7 @@ func (o *operator) remove(before int64) {
 func (o *operator) hasToReadAgain(r *record) bool {
 	c, committed := o.commits[r.partition]
 	inSpec := slices.Contains(o.judge.current().topics(), r.partition.Topic)
-	if !r.read || !committed || !inSpec || checkpoint.Foreign(c) {
+	if !r.read || !committed || !inSpec || c.IsForeign() {
 		return false
 	}
 	return int64(slices.Index(o.logs[r.partition].records, r)) >= c.Offset

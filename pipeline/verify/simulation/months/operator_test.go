@@ -104,7 +104,7 @@ func (o *operator) launch() error {
 		o.noteHiddenMirror()
 	}
 	// Offsets without a checkpoint say as little about a topic that has left as no offsets do.
-	isOwn := func(c checkpoint.Committed) bool { return !checkpoint.Foreign(c) }
+	isOwn := func(c checkpoint.Committed) bool { return !c.IsForeign() }
 	hasCheckpoints := slices.ContainsFunc(slices.Collect(maps.Values(o.commits)), isOwn)
 	o.judge.deployed(o.wanted, p.origin.Present != nil || !hasCheckpoints)
 	if start := p.origin.Start; start.Kind == spec.StartTime && p.origin.Present != nil {
@@ -123,7 +123,7 @@ func (o *operator) origin() checkpoint.Origin {
 	}
 	ids := o.partitions(o.wanted.topics()...)
 	if slices.ContainsFunc(ids, func(id stream.Partition) bool { _, ok := o.commits[id]; return ok }) {
-		if o.causes&mishap != 0 && slices.ContainsFunc(slices.Collect(maps.Values(o.committed(ids))), checkpoint.Foreign) {
+		if o.causes&mishap != 0 && slices.ContainsFunc(slices.Collect(maps.Values(o.committed(ids))), checkpoint.Committed.IsForeign) {
 			o.noteResults(&origin)
 		}
 		if o.wanted.byPartition && slices.ContainsFunc(o.wanted.topics(), o.lacksCommits) {

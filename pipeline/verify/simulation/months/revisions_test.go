@@ -81,12 +81,12 @@ func (o *operator) runRevisions() error {
 		return nil
 	}
 	worker := o.running.worker
-	for _, id := range engine.Unrevised(worker) {
-		revision, _ := engine.BeginRevision(worker, id)
+	for _, id := range worker.Unrevised() {
+		revision, _ := worker.BeginRevision(id)
 		if err := o.judgeRevision(revision); err != nil {
 			return err
 		}
-		engine.EndRevision(worker, id)
+		worker.EndRevision(id)
 	}
 	for _, m := range o.missed {
 		switch {
@@ -138,7 +138,7 @@ func (o *operator) commitsShowNoEdit(r engine.Revision, end int64) bool {
 	for id, commit := range o.wanted.plan.Commits(r.Size, o.commits) {
 		k, err := checkpoint.DecodeCheckpoint(commit.Metadata, commit.Offset)
 		isOfShard := err == nil && plan.Shard(id) == r.Name && slices.Contains(o.running.owned, id)
-		if isOfShard && end <= checkpoint.EditedThrough(&k) {
+		if isOfShard && end <= k.EditedThrough() {
 			return false
 		}
 	}

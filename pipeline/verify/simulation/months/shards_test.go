@@ -34,7 +34,7 @@ func (j *judge) shardOf(id stream.Partition) *shard {
 	}
 	s := &shard{judge: j}
 	if j.current().byPartition {
-		s.name = stream.ShardName(id)
+		s.name = id.ShardName()
 		s.partition = id
 	}
 	for size := range sinks {

@@ -123,7 +123,7 @@ func (o *operator) noteForgotten(pos *checkpoint.Position) {
 	if !o.features.repeats || pos.Earliest().HasUniqueState() {
 		return
 	}
-	if checkpoint.HasForgotten(pos) {
+	if pos.HasForgotten() {
 		o.count(rowsForgotten)
 	}
 	left := o.logs[pos.Partition].left()
