@@ -18,18 +18,14 @@
 // # Using aggrun as a library
 //
 // To run pipelines from your own program, load a spec with package spec, compile it with package pipeline, and run it
-// on a cluster with package pipeline/kafka. The example of package pipeline is a complete program. The module needs
-// Go 1.27 and is not published yet, so check it out next to your own, and add these lines to your go.mod:
+// on a cluster with package pipeline/kafka. The module needs Go 1.27 and is not published yet, so check it out next to
+// your own, and add these lines to your go.mod:
 //
 //	require github.com/aggrun/aggrun v0.0.0
 //	replace github.com/aggrun/aggrun => ../aggrun
 //
-// A service may also need package connect for TLS and logins, and the packages dashboard and pipeline/status for
-// metrics and health checks.
-//
-// A program that uses these packages as this comment and the example show is covered by the promises in
-// docs/operations/upgrading.md#what-a-release-promises. Other exported names, such as those of the packages functions and
-// pipeline/format/codec, are there because aggrun itself needs them, and may change in any release.
+// Package pipeline has two complete programs as examples: a batch run, and a service with a login, metrics and health
+// checks. The names that they use are covered by docs/operations/upgrading.md#what-a-release-promises.
 package aggrun
 
 import _ "embed"

@@ -4,7 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -18,7 +19,7 @@ func accounts() []metric {
 				"its record contains. The fate label is aggregated, late, dead_letter, skipped, filtered, duplicate, deleted, outside, " +
 				"tombstone or control_or_aborted. A late record counts as late even if it is sent to the dead-letter topic.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
-				counted(out, p.Counts, func(id pipeline.Partition, c pipeline.Counts) {
+				counted(out, p.Counts, func(id stream.Partition, c engine.Counts) {
 					records := c.Records()
 					out.fates(id, records)
 					out.partition(id, reading{x: float64(records.Tombstones)}, "tombstone")
@@ -29,13 +30,13 @@ func accounts() []metric {
 			"How far this process has advanced the committed offsets. The value equals aggrun_records_total summed over the fate " +
 				"label, but it is counted independently as a cross-check.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
-				counted(out, p.Offsets, func(id pipeline.Partition, n int64) { out.partition(id, reading{x: float64(n)}, "") })
+				counted(out, p.Offsets, func(id stream.Partition, n int64) { out.partition(id, reading{x: float64(n)}, "") })
 			}},
 		{"aggrun_records_late_partial_total", "records", counter, sum, perPartition,
 			"Records that were late for only some of their windows, or in which only some objects were late. aggrun_records_total " +
 				"counts them as aggregated.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
-				counted(out, p.Counts, func(id pipeline.Partition, c pipeline.Counts) {
+				counted(out, p.Counts, func(id stream.Partition, c engine.Counts) {
 					out.partition(id, reading{x: float64(c.Records().LatePartial)}, "")
 				})
 			}},
@@ -54,13 +55,13 @@ func accounts() []metric {
 				"with a value produces a single row. The fate label is aggregated, late, dead_letter, skipped, filtered, duplicate, " +
 				"deleted or outside, as in aggrun_records_total.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
-				counted(out, p.Counts, func(id pipeline.Partition, c pipeline.Counts) { out.fates(id, c.Rows()) })
+				counted(out, p.Counts, func(id stream.Partition, c engine.Counts) { out.fates(id, c.Rows()) })
 			}},
 		{"aggrun_rows_committed_total", "rows", counter, sum, perPartition,
 			"Rows in the records that this process has committed. The value equals aggrun_rows_total summed over the fate label, but " +
 				"it is counted independently as a cross-check.",
 			func(p *status.Pipeline, _ time.Time, out *values) {
-				counted(out, p.Counts, func(id pipeline.Partition, c pipeline.Counts) {
+				counted(out, p.Counts, func(id stream.Partition, c engine.Counts) {
 					out.partition(id, reading{x: float64(p.Offsets[id] - c.Other + c.Further)}, "")
 				})
 			}},
@@ -68,7 +69,7 @@ func accounts() []metric {
 }
 
 // fates adds the fates that both records and rows can have.
-func (v *values) fates(id pipeline.Partition, all pipeline.Fates) {
+func (v *values) fates(id stream.Partition, all engine.Outcomes) {
 	for _, f := range []struct {
 		fate string
 		n    int64

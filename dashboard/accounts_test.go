@@ -3,17 +3,18 @@ package dashboard
 import (
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
 
 // The fates of records add up to the offsets, and those of rows to the rows.
 func TestAccountsAddUp(t *testing.T) {
-	p, id := healthy(), pipeline.Partition{Topic: "dome"}
-	p.Counts = map[pipeline.Partition]pipeline.Counts{id: {
+	p, id := healthy(), stream.Partition{Topic: "dome"}
+	p.Counts = map[stream.Partition]engine.Counts{id: {
 		Aggregated: 5, Late: 2, Skipped: 1, Bad: 3, Filtered: 4, Deleted: 2, Other: 3, Tombstones: 1,
-		Further: 9, Extra: pipeline.Fates{Aggregated: 4, Late: 1, Bad: 2, Filtered: 1, Deleted: 1},
+		Further: 9, Extra: engine.Outcomes{Aggregated: 4, Late: 1, Bad: 2, Filtered: 1, Deleted: 1},
 	}}
-	p.Offsets = map[pipeline.Partition]int64{id: 9}
+	p.Offsets = map[stream.Partition]int64{id: 9}
 	for _, apart := range []bool{false, true} {
 		families, err := registered(apart, p).Gather()
 		if err != nil {

@@ -4,13 +4,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
 func TestTrendOfAPipelineThatIsAddedAgain(t *testing.T) {
 	late := func(since, n int64) []status.Pipeline {
-		return []status.Pipeline{{Name: "p", CountedSince: time.Unix(since, 0), Counts: map[pipeline.Partition]pipeline.Counts{{}: {Late: n}}}}
+		return []status.Pipeline{{Name: "p", CountedSince: time.Unix(since, 0), Counts: map[stream.Partition]engine.Counts{{}: {Late: n}}}}
 	}
 	var h History
 	h.sample(late(0, 100), time.Unix(5, 0))

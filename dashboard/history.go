@@ -6,7 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -20,7 +21,7 @@ type sample struct {
 	at         time.Time
 	read, lag  int64
 	partitions int
-	records    pipeline.Fates
+	records    engine.Outcomes
 }
 
 const (
@@ -35,7 +36,7 @@ type Trend struct {
 	Gain float64   // by how many records a second Lag shrinks; NaN: that is not known yet
 	Past []float64 // records a second, by sample, the oldest first
 
-	Recent pipeline.Fates // the records of the last minute
+	Recent engine.Outcomes // the records of the last minute
 }
 
 // Watch samples the pipelines until ctx ends.
@@ -100,8 +101,8 @@ func (h *History) Of(p *status.Pipeline, now time.Time) Trend {
 }
 
 // recordsSince returns the records that were counted between two sums.
-func recordsSince(was, is pipeline.Fates) pipeline.Fates {
-	return pipeline.Fates{
+func recordsSince(was, is engine.Outcomes) engine.Outcomes {
+	return engine.Outcomes{
 		Aggregated: is.Aggregated - was.Aggregated, Filtered: is.Filtered - was.Filtered, Deleted: is.Deleted - was.Deleted, Late: is.Late - was.Late,
 		Skipped: is.Skipped - was.Skipped, Bad: is.Bad - was.Bad, Tombstones: is.Tombstones - was.Tombstones, Outside: is.Outside - was.Outside,
 		Duplicate: is.Duplicate - was.Duplicate,
@@ -151,7 +152,7 @@ func uncommitted(p *status.Pipeline) (n int64) {
 	for i := range p.Worker.Shards {
 		partitions := p.Worker.Shards[i].Partitions
 		for j := range partitions {
-			if q := &partitions[j]; q.Committed != pipeline.None {
+			if q := &partitions[j]; q.Committed != stream.None {
 				n += max(q.Applied-q.Committed, 0)
 			}
 		}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/problems"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -36,7 +36,7 @@ func loses(p *status.Pipeline, trend Trend, now time.Time) (Verdict, bool) {
 }
 
 // lossVerdict judges a loss by the records of the last minute or, if there were none, by all records.
-func lossVerdict(p *status.Pipeline, l *status.Loss, recent pipeline.Fates) (v Verdict, large bool) {
+func lossVerdict(p *status.Pipeline, l *status.Loss, recent engine.Outcomes) (v Verdict, large bool) {
 	lost, read, unit := lostOf(p, l)
 	if recent.Sum() > 0 {
 		lost = min(l.Records, recent.Late+recent.Bad+recent.Skipped)
@@ -60,7 +60,7 @@ func lostOf(p *status.Pipeline, l *status.Loss) (lost, read int64, unit string) 
 	return l.Records, all.Rows().Sum(), "record"
 }
 
-func countsOf(p *status.Pipeline) (all pipeline.Counts) {
+func countsOf(p *status.Pipeline) (all engine.Counts) {
 	for _, c := range p.Counts {
 		all.Add(c)
 	}
@@ -69,7 +69,7 @@ func countsOf(p *status.Pipeline) (all pipeline.Counts) {
 
 // unaggregated returns the records that were read, if none of them was aggregated: all that this
 // process has read, and then ever is true, or else those of the last minute.
-func unaggregated(p *status.Pipeline, trend Trend) (none pipeline.Fates, ever bool) {
+func unaggregated(p *status.Pipeline, trend Trend) (none engine.Outcomes, ever bool) {
 	all := countsOf(p).Records()
 	all.Other = 0
 	switch {
@@ -78,7 +78,7 @@ func unaggregated(p *status.Pipeline, trend Trend) (none pipeline.Fates, ever bo
 	case trend.Recent.Aggregated == 0:
 		return trend.Recent, false
 	}
-	return pipeline.Fates{}, false
+	return engine.Outcomes{}, false
 }
 
 // leavesOut tells of a pipeline that reads records, loses none, and has nothing to aggregate. One that

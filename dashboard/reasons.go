@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -15,7 +16,7 @@ import (
 // This file words what a verdict can be about, each with what follows by itself or what to do.
 
 // refused is the verdict on a shard that is paused, or whose sink refuses results.
-func refused(p *status.Pipeline, s *pipeline.ShardStatus, now time.Time) Verdict {
+func refused(p *status.Pipeline, s *engine.ShardStatus, now time.Time) Verdict {
 	if s.Hold.IsPaused() {
 		return Verdict{Broken, "Reading of " + s.Hold.Topics + " is paused", sentence(s.Hold.Reason)}
 	}
@@ -27,26 +28,26 @@ func refused(p *status.Pipeline, s *pipeline.ShardStatus, now time.Time) Verdict
 }
 
 // waits reports whether windows wait: because reading is behind, or for a partition.
-func waits(p *status.Pipeline, s *pipeline.ShardStatus, trend Trend, now time.Time) (Verdict, bool) {
+func waits(p *status.Pipeline, s *engine.ShardStatus, trend Trend, now time.Time) (Verdict, bool) {
 	clock, q := p.Clock(now), WaitedFor(s)
 	late := time.Duration(0)
-	if s.Watermark != pipeline.None {
+	if s.Watermark != stream.None {
 		late = time.Duration(clock - s.Watermark)
 	}
 	switch {
-	case s.Watermark != pipeline.None && late < BehindAfter || q == nil || q.Waits:
+	case s.Watermark != stream.None && late < BehindAfter || q == nil || q.Waits:
 		return Verdict{}, false
 	case float64(trend.Lag-uncommitted(p)-pausedLag(p)) > 2*trend.Rate+100: // more than what has just come
 		return behind(trend), true
-	case s.Watermark == pipeline.None && s.Due == pipeline.None:
+	case s.Watermark == stream.None && s.Due == stream.None:
 		return Verdict{Begins, "Waiting for the first records", ""}, true
-	case s.Watermark == pipeline.None:
+	case s.Watermark == stream.None:
 		return Verdict{Begins, fmt.Sprintf("Waiting for the first records of %s, partition %d", q.Topic, q.ID), without(s, q, clock)}, true
 	}
 	// Without lag, waiting for a partition matters only if it delays a window for which other partitions are ready.
 	// Comparing the partitions with each other keeps a topic that falls silent as a whole from raising an alarm.
-	nothingDue := s.Due == pipeline.None || s.Due > clock
-	othersAhead := slices.ContainsFunc(s.Partitions, func(other pipeline.PartitionStatus) bool {
+	nothingDue := s.Due == stream.None || s.Due > clock
+	othersAhead := slices.ContainsFunc(s.Partitions, func(other engine.PartitionStatus) bool {
 		return other.Watermark >= q.Watermark+int64(BehindAfter/2)
 	})
 	if nothingDue || !othersAhead || Quiet(p, s) {
@@ -72,7 +73,7 @@ func waits(p *status.Pipeline, s *pipeline.ShardStatus, trend Trend, now time.Ti
 
 // isUsualWait reports whether a shard has waited no longer for a partition than normal operation explains. That is the
 // time for which producers retry, unless the wait does not end by itself within that time.
-func isUsualWait(s *pipeline.ShardStatus, q *pipeline.PartitionStatus, clock int64) bool {
+func isUsualWait(s *engine.ShardStatus, q *engine.PartitionStatus, clock int64) bool {
 	if q.Follows { // The first stage may wait that long for a partition, and then again for its grace period.
 		return time.Duration(clock-s.Due) < 2*spec.DefaultIdle+BehindAfter
 	}
@@ -83,7 +84,7 @@ func isUsualWait(s *pipeline.ShardStatus, q *pipeline.PartitionStatus, clock int
 // pausedLag returns the unread records of the partitions that are paused until the others catch up. More workers would
 // not read them any sooner.
 func pausedLag(p *status.Pipeline) (n int64) {
-	each(p, func(q *pipeline.PartitionStatus) {
+	each(p, func(q *engine.PartitionStatus) {
 		if q.Paused {
 			n += status.End(q, p.Logs) - q.Applied
 		}
@@ -98,10 +99,10 @@ func firstResult(p *status.Pipeline, now time.Time) string {
 	for i := range p.Worker.Shards {
 		s := &p.Worker.Shards[i]
 		due := s.Due
-		if due == pipeline.None || max(s.Grace, s.Idle) <= int64(BehindAfter) {
+		if due == stream.None || max(s.Grace, s.Idle) <= int64(BehindAfter) {
 			continue
 		}
-		if q := WaitedFor(s); q != nil && q.Watermark == pipeline.None {
+		if q := WaitedFor(s); q != nil && q.Watermark == stream.None {
 			due = max(due, q.Active+s.Idle)
 		} else if Quiet(p, s) {
 			due = max(due, due+s.BehindClock) // The max prevents an overflow.
@@ -116,7 +117,7 @@ func firstResult(p *status.Pipeline, now time.Time) string {
 }
 
 // held names the partition that holds windows up, and counts the others that do.
-func held(s *pipeline.ShardStatus, clock int64) string {
+func held(s *engine.ShardStatus, clock int64) string {
 	q, others := WaitedFor(s), -1
 	for i := range s.Partitions {
 		if o := &s.Partitions[i]; !o.Idle && !o.Paused && clock-o.Watermark >= int64(BehindAfter) {
@@ -136,7 +137,7 @@ func held(s *pipeline.ShardStatus, clock int64) string {
 const idleIsOff = "Windows stay open until more records arrive, because the spec has `idle: off`."
 
 // without says what happens if a partition stays silent.
-func without(s *pipeline.ShardStatus, q *pipeline.PartitionStatus, clock int64) string {
+func without(s *engine.ShardStatus, q *engine.PartitionStatus, clock int64) string {
 	switch {
 	case q.Follows:
 		return "Windows wait until the first stage has written its results."
@@ -147,13 +148,13 @@ func without(s *pipeline.ShardStatus, q *pipeline.PartitionStatus, clock int64) 
 	return fmt.Sprintf("Windows wait for another %s, and are then written with the records that have arrived.", Seconds(left))
 }
 
-func waitsForSpans(s *pipeline.ShardStatus) bool {
-	return slices.ContainsFunc(s.Partitions, func(q pipeline.PartitionStatus) bool { return q.Waits })
+func waitsForSpans(s *engine.ShardStatus) bool {
+	return slices.ContainsFunc(s.Partitions, func(q engine.PartitionStatus) bool { return q.Waits })
 }
 
 // newest returns the largest event time that a shard has read.
-func newest(s *pipeline.ShardStatus) int64 {
-	high := int64(pipeline.None)
+func newest(s *engine.ShardStatus) int64 {
+	high := int64(stream.None)
 	for i := range s.Partitions {
 		high = max(high, s.Partitions[i].Largest)
 	}
@@ -175,17 +176,17 @@ func behind(t Trend) Verdict {
 
 // keepsUp is the verdict on a pipeline that is well. It tells what is left out, and how old the
 // records are.
-func keepsUp(p *status.Pipeline, slow *pipeline.ShardStatus, now time.Time) Verdict {
+func keepsUp(p *status.Pipeline, slow *engine.ShardStatus, now time.Time) Verdict {
 	silent := 0
 	for i := range p.Worker.Shards {
 		for _, q := range p.Worker.Shards[i].Partitions {
-			if q.Idle && q.Largest != pipeline.None && p.Clock(now)-q.Active > int64(BehindAfter) {
+			if q.Idle && q.Largest != stream.None && p.Clock(now)-q.Active > int64(BehindAfter) {
 				silent++
 			}
 		}
 	}
 	age := time.Duration(0)
-	if at := newest(slow); at != pipeline.None {
+	if at := newest(slow); at != stream.None {
 		age = time.Duration(p.Clock(now) - at)
 	}
 	switch {
@@ -205,9 +206,9 @@ func keepsUp(p *status.Pipeline, slow *pipeline.ShardStatus, now time.Time) Verd
 }
 
 // noNewRecords is the verdict on a pipeline whose shards are all quiet.
-func noNewRecords(p *status.Pipeline, slow *pipeline.ShardStatus, now time.Time) Verdict {
-	last := int64(pipeline.None)
-	each(p, func(q *pipeline.PartitionStatus) { last = max(last, q.Largest) })
+func noNewRecords(p *status.Pipeline, slow *engine.ShardStatus, now time.Time) Verdict {
+	last := int64(stream.None)
+	each(p, func(q *engine.PartitionStatus) { last = max(last, q.Largest) })
 	more := "There is no consumer lag, and the newest record is " + Seconds(time.Duration(p.Clock(now)-last)) + " old."
 	if slow.Idle == 0 {
 		more += " " + idleIsOff

@@ -11,7 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -65,7 +65,7 @@ func ofTopics(name string, topics, partitions int) status.Pipeline {
 		delete(p.Counts, id)
 		delete(p.Offsets, id)
 	}
-	delete(p.Logs, pipeline.Partition{Topic: "dome"})
+	delete(p.Logs, stream.Partition{Topic: "dome"})
 	p.Progress = status.Follow(nil, p.Worker, p.Logs)
 	return p
 }

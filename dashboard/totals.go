@@ -3,7 +3,7 @@ package dashboard
 import (
 	"fmt"
 
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
 )
 
 // This file makes one value of those of a pipeline's partitions or shards. A process can
@@ -63,7 +63,7 @@ func awaited(a, b reading, neither, both float64) reading {
 }
 
 // isIdle reports whether no partition of a shard has new records.
-func isIdle(s *pipeline.ShardStatus) bool {
+func isIdle(s *engine.ShardStatus) bool {
 	for i := range s.Partitions {
 		if !s.Partitions[i].Idle {
 			return false

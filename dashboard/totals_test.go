@@ -8,7 +8,8 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -17,19 +18,19 @@ import (
 func wide() status.Pipeline {
 	p := healthy()
 	dome := p.Worker.Shards[0]
-	shard := func(topic string, behind time.Duration, lag int64, idle bool) pipeline.ShardStatus {
+	shard := func(topic string, behind time.Duration, lag int64, idle bool) engine.ShardStatus {
 		s, at := dome, ago(behind).UnixNano()
 		s.Shard, s.Sink, s.Watermark, s.CommittedThrough = topic+"-out", topic+"-out", at, at
 		q := dome.Partitions[0]
 		q.Topic, q.Watermark, q.Largest, q.Idle = topic, at, at, idle
-		q.End = pipeline.End{Stable: q.Applied + lag, High: q.Applied + lag}
-		s.Partitions = []pipeline.PartitionStatus{q}
-		p.Counts[q.Partition], p.Offsets[q.Partition] = pipeline.Counts{Aggregated: 10}, 10
+		q.End = stream.End{Stable: q.Applied + lag, High: q.Applied + lag}
+		s.Partitions = []engine.PartitionStatus{q}
+		p.Counts[q.Partition], p.Offsets[q.Partition] = engine.Counts{Aggregated: 10}, 10
 		return s
 	}
-	p.Worker.Shards = []pipeline.ShardStatus{dome, shard("slow", time.Minute, 70, false), shard("silent", time.Hour, 0, true)}
+	p.Worker.Shards = []engine.ShardStatus{dome, shard("slow", time.Minute, 70, false), shard("silent", time.Hour, 0, true)}
 	p.Worker.Shards[1].Due = ago(50 * time.Second).UnixNano()
-	p.Worker.Shards[0].Due, p.Worker.Shards[2].Due = now.Add(time.Second).UnixNano(), pipeline.None
+	p.Worker.Shards[0].Due, p.Worker.Shards[2].Due = now.Add(time.Second).UnixNano(), stream.None
 	p.Progress = status.Follow(nil, p.Worker, p.Logs)
 	return p
 }
@@ -60,7 +61,7 @@ func TestTotals(t *testing.T) {
 			t.Errorf("%s is %v, want %v", name, got, want)
 		}
 	}
-	p.Worker.Shards[1].Hold = pipeline.Stopped{Reason: "no permission"}
+	p.Worker.Shards[1].Hold = engine.Hold{Reason: "no permission"}
 	one = valuesOf(t, false, p)
 	if one[`aggrun_shard_state{state="stopped"}`] != 1 || one[`aggrun_shard_state{state="ok"}`] != 0 {
 		t.Error("a shard of three is stopped, and the pipeline's state does not say so")

@@ -9,7 +9,8 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -104,7 +105,7 @@ func judgeProgress(p *status.Pipeline, trend Trend, now time.Time) Verdict {
 	if v, ok := leavesOut(p, trend); ok {
 		return v
 	}
-	if slices.ContainsFunc(p.Worker.Shards, func(s pipeline.ShardStatus) bool { return s.Replaying }) { // it may have no watermark yet
+	if slices.ContainsFunc(p.Worker.Shards, func(s engine.ShardStatus) bool { return s.Replaying }) { // it may have no watermark yet
 		return replaying()
 	}
 	v := waiting
@@ -128,7 +129,7 @@ func gravest(found []Trouble) Trouble {
 
 // Slowest returns the shard whose windows wait longest, or nil if there is none. A stopped shard comes first. A quiet
 // one comes last, because its old watermark would hide a shard that is really behind.
-func Slowest(p *status.Pipeline) (slow *pipeline.ShardStatus) {
+func Slowest(p *status.Pipeline) (slow *engine.ShardStatus) {
 	slowRank := 0
 	for i := range p.Worker.Shards {
 		s := &p.Worker.Shards[i]
@@ -148,7 +149,7 @@ func Slowest(p *status.Pipeline) (slow *pipeline.ShardStatus) {
 
 // Quiet reports whether a shard has no consumer lag and none of its partitions has recent records. Such a shard is not
 // behind, however old its watermark is.
-func Quiet(p *status.Pipeline, s *pipeline.ShardStatus) bool {
+func Quiet(p *status.Pipeline, s *engine.ShardStatus) bool {
 	for i := range s.Partitions {
 		q := &s.Partitions[i]
 		recent := !q.Idle && p.Worker.Now-q.Active < int64(BehindAfter)
@@ -161,7 +162,7 @@ func Quiet(p *status.Pipeline, s *pipeline.ShardStatus) bool {
 
 // WaitedFor returns the partition that keeps a shard's watermark back, or nil if none does. A partition that has had
 // no records yet comes first.
-func WaitedFor(s *pipeline.ShardStatus) (slow *pipeline.PartitionStatus) {
+func WaitedFor(s *engine.ShardStatus) (slow *engine.PartitionStatus) {
 	for i := range s.Partitions {
 		if q := &s.Partitions[i]; !q.Idle && (slow == nil || q.Watermark < slow.Watermark) {
 			slow = q
@@ -172,7 +173,7 @@ func WaitedFor(s *pipeline.ShardStatus) (slow *pipeline.PartitionStatus) {
 
 // known puts a time that is not known after all others.
 func known(ns int64) int64 {
-	if ns == pipeline.None {
+	if ns == stream.None {
 		return math.MaxInt64
 	}
 	return ns

@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -21,8 +22,8 @@ func quiet(p *status.Pipeline, d time.Duration) {
 }
 
 // only makes counts all that p has read.
-func only(p *status.Pipeline, c pipeline.Counts) {
-	p.Counts = map[pipeline.Partition]pipeline.Counts{{Topic: "dome"}: c}
+func only(p *status.Pipeline, c engine.Counts) {
+	p.Counts = map[stream.Partition]engine.Counts{{Topic: "dome"}: c}
 }
 
 func TestJudge(t *testing.T) {
@@ -46,8 +47,8 @@ func TestJudge(t *testing.T) {
 		"a new where lets nothing pass": {func(p *status.Pipeline) { p.FiltersAll = true }, 0, Trend{}, Loses,
 			"No results: the new spec filters out every recent record. Check the condition in source.where. Windows that close in the meantime get no result."},
 		"a sink refuses": {func(p *status.Pipeline) {
-			p.Worker.Shards[0].Hold = pipeline.Stopped{Reason: "no permission", Since: ago(time.Minute).UnixNano(), Next: now.Add(44 * time.Second).UnixNano()}
-			p.Worker.Shards = append(p.Worker.Shards, pipeline.ShardStatus{Shard: "other", Sink: "other", SplitSince: pipeline.None})
+			p.Worker.Shards[0].Hold = engine.Hold{Reason: "no permission", Since: ago(time.Minute).UnixNano(), Next: now.Add(44 * time.Second).UnixNano()}
+			p.Worker.Shards = append(p.Worker.Shards, engine.ShardStatus{Shard: "other", Sink: "other", SplitSince: stream.None})
 		}, 0, Trend{}, Broken, "Cannot write to topic dome-out. No permission. The results are kept, so nothing is lost. The next retry is in 44\u202fs."},
 		"a partition is silent": {func(p *status.Pipeline) { quiet(p, 42*time.Second) }, 5 * time.Minute, Trend{}, Waits,
 			"Waiting for dome, partition 1: no records for 42\u202fs. Windows wait for another 4\u202fmin 18\u202fs, and are then written with the records that have arrived."},
@@ -80,7 +81,7 @@ func TestJudge(t *testing.T) {
 			p.Worker.Shards[0].Watermark = ago(time.Hour).UnixNano()
 		}, time.Minute, Trend{Lag: 5000, Rate: 1000}, Well, "Keeping up with records that are 1\u202fh old"},
 		"another shard than the slowest replays": {func(p *status.Pipeline) {
-			p.Worker.Shards = append(p.Worker.Shards, pipeline.ShardStatus{Shard: "other", SplitSince: pipeline.None, Watermark: pipeline.None, Replaying: true})
+			p.Worker.Shards = append(p.Worker.Shards, engine.ShardStatus{Shard: "other", SplitSince: stream.None, Watermark: stream.None, Replaying: true})
 		}, 0, Trend{}, Begins, "Restoring open windows. Their records are being read again, but none is counted twice."},
 		"a partition has few records": {func(p *status.Pipeline) { quiet(p, 8*time.Second) }, time.Minute, Trend{}, Well, "Keeping up"},
 		"it catches up": {func(p *status.Pipeline) {
@@ -106,45 +107,45 @@ func TestJudge(t *testing.T) {
 		}, 0, Trend{}, Well, "Keeping up"},
 		"a quiet shard does not hide one that waits": {func(p *status.Pipeline) {
 			quiet(p, 42*time.Second)
-			p.Worker.Shards = append(p.Worker.Shards, pipeline.ShardStatus{Shard: "other", SplitSince: pipeline.None, Watermark: ago(time.Hour).UnixNano()})
+			p.Worker.Shards = append(p.Worker.Shards, engine.ShardStatus{Shard: "other", SplitSince: stream.None, Watermark: ago(time.Hour).UnixNano()})
 		}, time.Minute, Trend{Lag: 500, Gain: math.NaN()}, Waits, "Catching up: 500 records to go"},
 		"few are late":     {func(p *status.Pipeline) { p.Losses = []status.Loss{{Records: 1, Last: now}} }, 0, Trend{}, Well, "Keeping up"},
 		"many are revised": {func(p *status.Pipeline) { p.Losses = []status.Loss{{Records: 50, Last: now, Revised: true}} }, 0, Trend{}, Well, "Keeping up"},
 		"the only recent record is late": {func(p *status.Pipeline) {
-			p.Losses = []status.Loss{{Records: 1, What: "records were late", Example: pipeline.DeadLetter{Late: true}, Last: now}}
-		}, 0, Trend{Recent: pipeline.Fates{Late: 1}}, Waits, "100\u202f% of the recent records are missing from the results. Records were late."},
+			p.Losses = []status.Loss{{Records: 1, What: "records were late", Example: stream.DeadLetter{Late: true}, Last: now}}
+		}, 0, Trend{Recent: engine.Outcomes{Late: 1}}, Waits, "100\u202f% of the recent records are missing from the results. Records were late."},
 		"many are late": {func(p *status.Pipeline) {
-			p.Losses = []status.Loss{{Records: 12, What: "records were late", Example: pipeline.DeadLetter{Late: true}, Last: now}}
-		}, 0, Trend{Recent: pipeline.Fates{Late: 12}}, Waits, "100\u202f% of the recent records are missing from the results. Records were late."},
+			p.Losses = []status.Loss{{Records: 12, What: "records were late", Example: stream.DeadLetter{Late: true}, Last: now}}
+		}, 0, Trend{Recent: engine.Outcomes{Late: 12}}, Waits, "100\u202f% of the recent records are missing from the results. Records were late."},
 		"many are lost": {func(p *status.Pipeline) {
 			p.Losses = []status.Loss{{Records: 50, What: "records cannot be read", Advice: "See the reason.", Last: ago(time.Minute)}}
 		}, 0, Trend{}, Waits, "25\u202f% of the records are missing from the results. Records cannot be read. See the reason."},
 		"all are lost": {func(p *status.Pipeline) {
-			only(p, pipeline.Counts{Bad: 50})
+			only(p, engine.Counts{Bad: 50})
 			p.Losses = []status.Loss{{Records: 50, What: "records cannot be read", Last: now}}
 		}, 0, Trend{}, Waits, "100\u202f% of the records are missing from the results. Records cannot be read."},
 		"nearly all are lost": {func(p *status.Pipeline) {
-			only(p, pipeline.Counts{Bad: 998, Aggregated: 2})
+			only(p, engine.Counts{Bad: 998, Aggregated: 2})
 			p.Losses = []status.Loss{{Records: 998, What: "records cannot be read", Last: now}}
 		}, 0, Trend{}, Waits, "99\u202f% of the records are missing from the results. Records cannot be read."},
 		"all are lost since a minute": {func(p *status.Pipeline) {
 			p.Losses = []status.Loss{{Records: 2, What: "records cannot be read", Last: now}}
-		}, 0, Trend{Recent: pipeline.Fates{Bad: 2}}, Waits, "100\u202f% of the recent records are missing from the results. Records cannot be read."},
+		}, 0, Trend{Recent: engine.Outcomes{Bad: 2}}, Waits, "100\u202f% of the recent records are missing from the results. Records cannot be read."},
 		"a graver loss is not the last": {func(p *status.Pipeline) {
 			p.Losses = []status.Loss{{Records: 1, What: "records are late", Last: now}, {Records: 50, What: "records cannot be read", Last: ago(time.Second)}}
 		}, 0, Trend{}, Waits, "25\u202f% of the records are missing from the results. Records cannot be read."},
 		"a partition was idle": {func(p *status.Pipeline) {
 			p.Losses = []status.Loss{{Records: 50, What: "records were late", Advice: "Repair them.", Last: now, Repair: &status.Repair{Command: "aggrun backfill"}}}
 		}, 0, Trend{}, Waits, "25\u202f% of the records are missing from the results. Records were late. Repair them: `aggrun backfill`"},
-		"all are filtered": {func(p *status.Pipeline) { only(p, pipeline.Counts{Filtered: 9, Other: 1}) }, 0, Trend{}, Loses,
+		"all are filtered": {func(p *status.Pipeline) { only(p, engine.Counts{Filtered: 9, Other: 1}) }, 0, Trend{}, Loses,
 			"No results: every record so far was filtered out. Check the condition in source.where, unless it is meant to match rare records. Records that have null at source.within are filtered out too."},
-		"all are filtered since a minute": {func(*status.Pipeline) {}, 0, Trend{Recent: pipeline.Fates{Filtered: 9}}, Well,
+		"all are filtered since a minute": {func(*status.Pipeline) {}, 0, Trend{Recent: engine.Outcomes{Filtered: 9}}, Well,
 			"No results: every record in the last minute was filtered out. Check the condition in source.where, unless it is meant to match rare records. Records that have null at source.within are filtered out too."},
-		"all are tombstones": {func(p *status.Pipeline) { only(p, pipeline.Counts{Other: 3, Tombstones: 3}) }, 0, Trend{}, Loses,
+		"all are tombstones": {func(p *status.Pipeline) { only(p, engine.Counts{Other: 3, Tombstones: 3}) }, 0, Trend{}, Loses,
 			"No results: every record so far was a deletion or a tombstone"},
-		"the first whole window is to come": {func(p *status.Pipeline) { only(p, pipeline.Counts{Filtered: 9, Skipped: 1}) }, 0, Trend{}, Well, "Keeping up"},
+		"the first whole window is to come": {func(p *status.Pipeline) { only(p, engine.Counts{Filtered: 9, Skipped: 1}) }, 0, Trend{}, Well, "Keeping up"},
 		"it has read little so far": {func(p *status.Pipeline) {
-			p.Worker.Shards[0].Watermark = pipeline.None
+			p.Worker.Shards[0].Watermark = stream.None
 		}, 0, Trend{Lag: 324e3, Rate: 10, Gain: math.NaN()}, Waits, "Catching up: 324\u202fk records to go"},
 		"that is long ago": {func(p *status.Pipeline) { p.Losses = []status.Loss{{Records: 50, What: "x", Last: ago(time.Hour)}} }, 0, Trend{}, Well, "Keeping up"},
 		"others work":      {func(p *status.Pipeline) { p.State, p.Worker.Shards = status.StandingBy, nil }, 0, Trend{}, Away, "Standing by: all partitions are assigned to other workers. This worker takes over within seconds if one of them fails."},
@@ -165,10 +166,10 @@ func TestJudge(t *testing.T) {
 // The waits of a spec without grace and idle raise no alarm, and the verdict says when they end.
 func TestDefaultWaitIsCalm(t *testing.T) {
 	const earlier = ", because windows wait for delayed records after their end. A shorter `window.grace` and `idle` make it earlier."
-	type shard = pipeline.ShardStatus
+	type shard = engine.ShardStatus
 	paused := func(s *shard) {
 		s.Partitions[0].Paused = true
-		s.Partitions[0].End = pipeline.End{Stable: 9e6, High: 9e6}
+		s.Partitions[0].End = stream.End{Stable: 9e6, High: 9e6}
 	}
 	begins := func(p *status.Pipeline, s *shard) {
 		p.Results = 0
@@ -203,8 +204,8 @@ func TestDefaultWaitIsCalm(t *testing.T) {
 		"the first window waits": {begins, Well, "Keeping up. This worker's first result is due in about 25 s" + earlier},
 		"a partition is empty at the start": {func(p *status.Pipeline, s *shard) {
 			begins(p, s)
-			s.Watermark = pipeline.None
-			s.Partitions[1].Watermark = pipeline.None
+			s.Watermark = stream.None
+			s.Partitions[1].Watermark = stream.None
 			s.Partitions[1].Active = ago(5 * time.Second).UnixNano()
 		}, Begins, "Waiting for the first records of dome, partition 1. This worker's first result is due in about 1 min 55 s" + earlier},
 		"the topic falls silent at the start": {func(p *status.Pipeline, s *shard) {
@@ -220,7 +221,7 @@ func TestDefaultWaitIsCalm(t *testing.T) {
 			quiet(p, 90*time.Second)
 			paused(s)
 		}, Well, "Waiting for dome, partition 1: no records for 1 min 30 s. Windows wait for another 30 s, and are then written with the records that have arrived."},
-		"a backlog waits for an empty partition": {func(_ *status.Pipeline, s *shard) { backlog(s, pipeline.None) }, Begins,
+		"a backlog waits for an empty partition": {func(_ *status.Pipeline, s *shard) { backlog(s, stream.None) }, Begins,
 			"Waiting for the first records of dome, partition 1. Windows wait for another 40 s, and are then written with the records that have arrived."},
 		"a backlog waits for a quiet partition": {func(_ *status.Pipeline, s *shard) { backlog(s, ago(24*time.Hour).UnixNano()) }, Well,
 			"Waiting for dome, partition 1: no records for 1 d. Windows wait for another 40 s, and are then written with the records that have arrived."},
@@ -274,7 +275,7 @@ func TestHistory(t *testing.T) {
 	p := healthy()
 	at := p.Told
 	for i := range 100 {
-		p.Counts = map[pipeline.Partition]pipeline.Counts{{Topic: "dome"}: {Aggregated: int64(1000 * i)}}
+		p.Counts = map[stream.Partition]engine.Counts{{Topic: "dome"}: {Aggregated: int64(1000 * i)}}
 		p.Worker.Shards[0].Partitions[0].End.Stable = 100 + int64(50*(100-i))
 		h.sample([]status.Pipeline{p}, at)
 		at = at.Add(sampleEvery)
@@ -302,7 +303,7 @@ func TestHistoryBetweenCommits(t *testing.T) {
 	q := &p.Worker.Shards[0].Partitions[0]
 	for second := int64(0); second <= 60; second += 5 {
 		q.Applied, q.Committed = 100*second, 100*(second-second%7)
-		only(&p, pipeline.Counts{Aggregated: q.Committed})
+		only(&p, engine.Counts{Aggregated: q.Committed})
 		h.sample([]status.Pipeline{p}, now.Add(time.Duration(second)*time.Second))
 	}
 	got := h.Of(&p, now.Add(time.Minute))

@@ -1,10 +1,6 @@
 package functions
 
-import (
-	"cmp"
-
-	"github.com/aggrun/aggrun/internal/traits"
-)
+import "cmp"
 
 const firstOfEqual = ". If several records tie, the one with the earliest event time is used"
 
@@ -15,7 +11,7 @@ var extremesBy = []Function{
 		Example: "min_by(x, y) of 10 with 3, 20 with 1, 30 with 4 is 20",
 		Unit:    SameUnit, Takes: ValueAndNumber, Kind: ExtentBy, TextKind: ExtentBy,
 		Value: of((*extentBy).min), Text: textOf((*extentBy).minText),
-		decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Varies, traits.Level),
+		Traits: Traits{Safe, Ignored, Varies, Level},
 	},
 	{
 		Name: "max_by", Doc: "the value of x in the record with the largest y",
@@ -23,7 +19,7 @@ var extremesBy = []Function{
 		Example: "max_by(x, y) of 10 with 3, 20 with 1, 30 with 4 is 30",
 		Unit:    SameUnit, Takes: ValueAndNumber, Kind: ExtentBy, TextKind: ExtentBy,
 		Value: of((*extentBy).max), Text: textOf((*extentBy).maxText),
-		decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Varies, traits.Level),
+		Traits: Traits{Safe, Ignored, Varies, Level},
 	},
 }
 

@@ -5,8 +5,6 @@ import (
 	"math"
 	"math/bits"
 	"slices"
-
-	"github.com/aggrun/aggrun/internal/traits"
 )
 
 var approxCountDistinct = Function{
@@ -19,7 +17,7 @@ var approxCountDistinct = Function{
 	Unit:    NoUnit, Takes: Values, Operation: true,
 	Kind: Cardinality, TextKind: Cardinality, Value: of((*cardinality).estimate),
 	// The estimate can be below the exact count that it takes over from, so it does not always rise.
-	decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Varies, traits.Whole),
+	Traits: Traits{Safe, Ignored, Varies, Whole},
 }
 
 const (

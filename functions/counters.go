@@ -1,7 +1,5 @@
 package functions
 
-import "github.com/aggrun/aggrun/internal/traits"
-
 const (
 	noneOfNoSeries = "no value if there is no sample in the window or in the max_gap period before it"
 	bySeries       = "samples in the order of event time; sums in double-double"
@@ -21,7 +19,7 @@ var countersAndGauges = []Function{
 		Empty: "0 if the only sample is the baseline, and " + noneOfNoSeries, Source: bySeries,
 		Example: "increase(x) of 10 at 0 s, 15 at 2 s, 3 at 4 s in the window from 0 s to 10 s is 8",
 		Unit:    SameUnit, Operation: true, Params: maxRateParam, Kind: Counter, Value: needsTotal, With: withMaxRate, OfTotal: (*Total).change,
-		decisions: traits.Decide(traits.NeedsReview, traits.Weighted, traits.Varies, traits.Other),
+		Traits: Traits{NeedsReview, Weighted, Varies, Other},
 	},
 	{
 		Name: "increase_if", Doc: "the amount by which a counter grew while a condition was true, for example during a tariff period",
@@ -29,7 +27,7 @@ var countersAndGauges = []Function{
 		Empty:   "0 if the only sample is the baseline, and " + noneOfNoSeries, Source: bySeries,
 		Example: "increase_if(x, x > 12) of 10 at 0 s, 15 at 2 s, 18 at 4 s in the window from 0 s to 10 s is 3",
 		Unit:    SameUnit, Takes: NumberAndCondition, Params: maxRateParam, Kind: Counter, Value: needsTotal, With: withMaxRate, OfTotal: (*Total).change,
-		decisions: traits.Decide(traits.NeedsReview, traits.Weighted, traits.Varies, traits.Other),
+		Traits: Traits{NeedsReview, Weighted, Varies, Other},
 	},
 	{
 		Name: "rate", Doc: "the average per-second increase of a counter",
@@ -39,7 +37,7 @@ var countersAndGauges = []Function{
 			"up to a limit of twice the window size or ten minutes, whichever is longer. After that, it has no value", Source: bySeries,
 		Example: "rate(x) of 10 at 0 s, 15 at 4 s, 3 at 8 s in the window from 0 s to 10 s is 1",
 		Unit:    PerSecondUnit, Operation: true, Params: maxRateParam, Kind: Counter, Value: needsTotal, With: withMaxRate, OfTotal: (*Total).rate,
-		decisions: traits.Decide(traits.NeedsReview, traits.Weighted, traits.Varies, traits.Other),
+		Traits: Traits{NeedsReview, Weighted, Varies, Other},
 	},
 	{
 		Name: "delta", Doc: "the net change in a gauge, where a drop counts as a negative change rather than a restart",
@@ -47,7 +45,7 @@ var countersAndGauges = []Function{
 		Empty:   "0 if the only sample is the baseline, and " + noneOfNoSeries, Source: bySeries,
 		Example: "delta(x) of 10 at 0 s, 15 at 2 s, 3 at 4 s in the window from 0 s to 10 s is -7",
 		Unit:    SameUnit, Operation: true, Kind: Gauge, Value: needsTotal, OfTotal: (*Total).change,
-		decisions: traits.Decide(traits.NeedsReview, traits.Weighted, traits.Varies, traits.Other),
+		Traits: Traits{NeedsReview, Weighted, Varies, Other},
 	},
 	{
 		Name: "integral", Doc: "the integral of x over time, where time is measured in seconds; each value is held until the next sample, but for no longer than the max_gap period",
@@ -55,7 +53,7 @@ var countersAndGauges = []Function{
 		Empty:   noneOfNoSeries, Source: bySeries,
 		Example: "integral(x) of 0 at 0 s, 2000 at 600 s, 0 at 780 s in the window from 0 s to 3600 s is 360000",
 		Unit:    TimesSecondsUnit, Operation: true, Kind: Held, Value: needsTotal, OfTotal: (*Total).integral,
-		decisions: traits.Decide(traits.NeedsReview, traits.Weighted, traits.Varies, traits.Other),
+		Traits: Traits{NeedsReview, Weighted, Varies, Other},
 	},
 	{
 		Name: "time_weighted_mean", Doc: "the mean of the values, each weighted by how long it is held",
@@ -63,7 +61,7 @@ var countersAndGauges = []Function{
 		Empty:   noneOfNoSeries, Source: bySeries,
 		Example: "time_weighted_mean(x) of 0 at 0 s, 2000 at 600 s, 0 at 780 s in the window from 0 s to 3600 s is 100",
 		Unit:    SameUnit, Operation: true, Kind: Held, Value: needsTotal, OfTotal: (*Total).weightedMean,
-		decisions: traits.Decide(traits.NeedsReview, traits.Weighted, traits.Varies, traits.Level),
+		Traits: Traits{NeedsReview, Weighted, Varies, Level},
 	},
 }
 

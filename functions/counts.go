@@ -1,10 +1,6 @@
 package functions
 
-import (
-	"math"
-
-	"github.com/aggrun/aggrun/internal/traits"
-)
+import "math"
 
 var counts = []Function{
 	{
@@ -13,7 +9,7 @@ var counts = []Function{
 		Example: "count(x) of 3, 1, 4 is 3",
 		Unit:    NoUnit, Takes: AnythingOrNothing, Operation: true,
 		Kind: Tally, TextKind: Tally, Value: of((*tally).count), ofFew: (*Few).count,
-		decisions: traits.Decide(traits.Safe, traits.Added, traits.Rises, traits.Whole),
+		Traits: Traits{Safe, Added, Rises, Whole},
 	},
 	{
 		Name: "count_if", Doc: "the number of records for which the condition is true",
@@ -22,7 +18,7 @@ var counts = []Function{
 		Example: "count_if(x > 2) of 3, 1, 4 is 2",
 		Unit:    NoUnit, Takes: Condition,
 		Kind: Conditions, Value: of((*conditions).count),
-		decisions: traits.Decide(traits.Safe, traits.Added, traits.Rises, traits.Whole),
+		Traits: Traits{Safe, Added, Rises, Whole},
 	},
 }
 

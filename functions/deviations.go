@@ -1,7 +1,5 @@
 package functions
 
-import "github.com/aggrun/aggrun/internal/traits"
-
 const (
 	ofSample     = "sum((x - mean)^2) / (n-1)"
 	ofPopulation = "sum((x - mean)^2) / n"
@@ -13,35 +11,35 @@ var deviations = []Function{
 		Formula: "sqrt(" + ofSample + ")", Empty: noneOfOne, Source: pythonStatistics + ".stdev; " + shiftedSums,
 		Example: "stdev(x) of 1, 3, 5 is 2",
 		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Moments, Value: of((*moments).stdevSamp), ofFew: (*Few).stdevSamp,
-		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Other),
+		Traits: Traits{Safe, Weighted, Varies, Other},
 	},
 	{
 		Name: "stddev_samp", Doc: "like stdev(x), but never replaced by the first value of a small sample",
 		Formula: "sqrt(" + ofSample + ")", Empty: noneOfOne, Source: "SQL STDDEV_SAMP; " + shiftedSums,
 		Example: "stddev_samp(x) of 1, 3, 5 is 2",
 		Unit:    SameUnit, Operation: true, Kind: Moments, Value: of((*moments).stdevSamp), ofFew: (*Few).stdevSamp,
-		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Other),
+		Traits: Traits{Safe, Weighted, Varies, Other},
 	},
 	{
 		Name: "stddev_pop", Doc: "the population standard deviation",
 		Formula: "sqrt(" + ofPopulation + ")", Empty: noneOfNone, Source: pythonStatistics + ".pstdev; SQL STDDEV_POP; " + shiftedSums,
 		Example: "stddev_pop(x) of 1, 1, 5, 5 is 2",
 		Unit:    SameUnit, Operation: true, Kind: Moments, Value: of((*moments).stdevPop), ofFew: (*Few).stdevPop,
-		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Other),
+		Traits: Traits{Safe, Weighted, Varies, Other},
 	},
 	{
 		Name: "var_samp", Doc: "the sample variance",
 		Formula: ofSample, Empty: noneOfOne, Source: pythonStatistics + ".variance; SQL VAR_SAMP; " + shiftedSums,
 		Example: "var_samp(x) of 1, 3, 5 is 4",
 		Unit:    SquaredUnit, Operation: true, Kind: Moments, Value: of((*moments).varSamp), ofFew: (*Few).varSamp,
-		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Other),
+		Traits: Traits{Safe, Weighted, Varies, Other},
 	},
 	{
 		Name: "var_pop", Doc: "the population variance",
 		Formula: ofPopulation, Empty: noneOfNone, Source: pythonStatistics + ".pvariance; SQL VAR_POP; " + shiftedSums,
 		Example: "var_pop(x) of 1, 1, 5, 5 is 4",
 		Unit:    SquaredUnit, Operation: true, Kind: Moments, Value: of((*moments).varPop), ofFew: (*Few).varPop,
-		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Other),
+		Traits: Traits{Safe, Weighted, Varies, Other},
 	},
 }
 

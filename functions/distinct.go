@@ -1,10 +1,6 @@
 package functions
 
-import (
-	"math"
-
-	"github.com/aggrun/aggrun/internal/traits"
-)
+import "math"
 
 var distinctValues = []Function{
 	{
@@ -13,7 +9,7 @@ var distinctValues = []Function{
 		Example: "count_distinct(x) of 3, 1, 4, 1 is 3",
 		Unit:    NoUnit, Takes: Anything, Operation: true,
 		Kind: Distinct, TextKind: Distinct, Value: of((*distinct).size),
-		decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Rises, traits.Whole),
+		Traits: Traits{Safe, Ignored, Rises, Whole},
 	},
 	approxCountDistinct,
 	{
@@ -24,7 +20,7 @@ var distinctValues = []Function{
 		Example: "mode(x) of 4, 3, 1, 4, 3 is 3",
 		Unit:    SameUnit, Takes: Values, Operation: true, Kind: Distinct, TextKind: Distinct,
 		Value: of((*distinct).mode), Text: textOf((*distinct).modeText),
-		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Other),
+		Traits: Traits{Safe, Weighted, Varies, Other},
 	},
 }
 

@@ -1,7 +1,5 @@
 package functions
 
-import "github.com/aggrun/aggrun/internal/traits"
-
 const eventTime = "event time, then topic, partition and offset"
 
 var firstAndLast = []Function{
@@ -11,7 +9,7 @@ var firstAndLast = []Function{
 		Example: "first(x) of 3 at 7 s, 1 at 5 s, 4 at 8 s is 1",
 		Unit:    SameUnit, Takes: Values, Operation: true, Kind: Ends, TextKind: TextEnds,
 		Value: of(anyEnds.firstValue), Text: textOf((*textEnds).firstString),
-		decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Varies, traits.Level),
+		Traits: Traits{Safe, Ignored, Varies, Level},
 	},
 	{
 		Name: "last", Doc: "the value with the latest event time, or the last such value if there is a tie",
@@ -19,21 +17,21 @@ var firstAndLast = []Function{
 		Example: "last(x) of 3 at 8 s, 1 at 5 s, 4 at 7 s is 3",
 		Unit:    SameUnit, Takes: Values, Operation: true, Kind: Ends, TextKind: TextEnds,
 		Value: of(anyEnds.lastValue), Text: textOf((*textEnds).lastString),
-		decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Varies, traits.Level),
+		Traits: Traits{Safe, Ignored, Varies, Level},
 	},
 	{
 		Name: "first_time", Doc: "the event time of the first value, in seconds since the epoch",
 		Formula: "min(t)", Empty: noneOfNone, Source: eventTime,
 		Example: "first_time(x) of 3 at 7 s, 1 at 5.5 s, 4 at 8 s is 5.5",
 		Unit:    SecondsUnit, Takes: Values, Operation: true, Kind: Ends, TextKind: TextEnds, Value: of(anyEnds.firstTime),
-		decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Varies, traits.RecordTime),
+		Traits: Traits{Safe, Ignored, Varies, RecordTime},
 	},
 	{
 		Name: "last_time", Doc: "the event time of the last value, in seconds since the epoch",
 		Formula: "max(t)", Empty: noneOfNone, Source: eventTime,
 		Example: "last_time(x) of 3 at 7 s, 1 at 5 s, 4 at 8.25 s is 8.25",
 		Unit:    SecondsUnit, Takes: Values, Operation: true, Kind: Ends, TextKind: TextEnds, Value: of(anyEnds.lastTime),
-		decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Varies, traits.RecordTime),
+		Traits: Traits{Safe, Ignored, Varies, RecordTime},
 	},
 }
 

@@ -1,10 +1,6 @@
 package functions
 
-import (
-	"math"
-
-	"github.com/aggrun/aggrun/internal/traits"
-)
+import "math"
 
 var extremes = []Function{
 	{
@@ -12,21 +8,21 @@ var extremes = []Function{
 		Formula: "min(x)", Empty: noneOfNone, Source: "SQL MIN",
 		Example: "min(x) of 3, 1, 4 is 1",
 		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Extent, Value: of((*extent).min), ofFew: (*Few).min,
-		decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Falls, traits.Level),
+		Traits: Traits{Safe, Ignored, Falls, Level},
 	},
 	{
 		Name: "max", Doc: "the largest value",
 		Formula: "max(x)", Empty: noneOfNone, Source: "SQL MAX",
 		Example: "max(x) of 3, 1, 4 is 4",
 		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Extent, Value: of((*extent).max), ofFew: (*Few).max,
-		decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Rises, traits.Level),
+		Traits: Traits{Safe, Ignored, Rises, Level},
 	},
 	{
 		Name: "range", Doc: "the difference between the largest and smallest values",
 		Formula: "max(x) - min(x)", Empty: noneOfNone, Source: "NIST/SEMATECH e-Handbook 1.3.5.6",
 		Example: "range(x) of 3, 1, 4 is 3",
 		Unit:    SameUnit, Operation: true, Kind: Extent, Value: of((*extent).width), ofFew: (*Few).width,
-		decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Varies, traits.Other),
+		Traits: Traits{Safe, Ignored, Varies, Other},
 	},
 }
 

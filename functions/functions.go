@@ -45,11 +45,9 @@
 // Add an entry to the table in the file of the function's family, together with the method that reads its result. A new
 // family needs a new file and one line in table.go. The help, the checks of specs, the tests and
 // docs/reference/functions.md all read the table. The entry's field ofFew is optional, and makes small windows faster
-// (see few.go). Its field decisions is required, and package internal/traits explains the choices.
+// (see few.go). Its field Traits is required, and traits.go explains the choices.
 // CONTRIBUTING.md lists all steps.
 package functions
-
-import "github.com/aggrun/aggrun/internal/traits"
 
 // Accumulator collects the values of one argument in one window and partition. Create one with [New] or [Make], and
 // read results from it with Function.Value. It is not safe for concurrent use.
@@ -198,11 +196,9 @@ type Function struct {
 
 	// ofFew computes the same result as Value for a Few. It is nil if the function needs its accumulator.
 	ofFew func(*Few) *lanes
-	// decisions has what the rest of aggrun needs to know about the function. Other packages read it with traits.Of.
-	decisions
-}
 
-type decisions = traits.Decisions
+	Traits Traits
+}
 
 // Unit says how the unit of a function's result follows from the unit of its argument.
 type Unit int

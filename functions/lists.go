@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"math"
 	"strings"
-
-	"github.com/aggrun/aggrun/internal/traits"
 )
 
 // This file has the functions that return lists, and what their two accumulators have in common (earliest.go and
@@ -36,7 +34,7 @@ var lists = []Function{
 		Example: "collect_list(x, 3) of 3 at 7 s, 1 at 5 s, 4 at 9 s, 3 at 8 s is [1, 3, 3]",
 		Unit:    SameUnit, Takes: Values, Params: listLimit, Kind: Earliest, TextKind: Earliest,
 		With: withLimit, Items: func(a Accumulator) []Item { return a.(*earliest).items() },
-		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Other),
+		Traits: Traits{Safe, Weighted, Varies, Other},
 	},
 	{
 		Name: "collect_set", Doc: "the n smallest distinct values, as a sorted array",
@@ -46,7 +44,7 @@ var lists = []Function{
 		Example: "collect_set(x, 3) of 3, 1, 4, 1, 5 is [1, 3, 4]",
 		Unit:    SameUnit, Takes: Values, Params: listLimit, Kind: Smallest, TextKind: Smallest,
 		With: withLimit, Items: func(a Accumulator) []Item { return a.(*smallest).items() },
-		decisions: traits.Decide(traits.Safe, traits.Ignored, traits.Varies, traits.Other),
+		Traits: Traits{Safe, Ignored, Varies, Other},
 	},
 }
 

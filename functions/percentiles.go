@@ -1,10 +1,6 @@
 package functions
 
-import (
-	"strconv"
-
-	"github.com/aggrun/aggrun/internal/traits"
-)
+import "strconv"
 
 // This file has the percentiles p1 to p99 and p999. The table lists only p95, which stands for all of them, so that the
 // help and the manual have one entry instead of a hundred. Lookup finds them all.
@@ -30,8 +26,8 @@ func percentile(name string, fraction float64) Function {
 		Empty: noneOfNone, Source: "Hyndman & Fan 1996, type 7; SQL's percentile_cont; the default of numpy.percentile and pandas",
 		Example: "p95(x) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 9.55",
 		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples,
-		Value:     of(func(s *samples) (float64, bool) { return s.quantile(p, r7) }),
-		ofFew:     func(f *Few) *lanes { return f.percentile(p) },
-		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Level),
+		Value:  of(func(s *samples) (float64, bool) { return s.quantile(p, r7) }),
+		ofFew:  func(f *Few) *lanes { return f.percentile(p) },
+		Traits: Traits{Safe, Weighted, Varies, Level},
 	}
 }

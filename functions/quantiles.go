@@ -1,10 +1,6 @@
 package functions
 
-import (
-	"math"
-
-	"github.com/aggrun/aggrun/internal/traits"
-)
+import "math"
 
 const (
 	sorted  = "; the values are sorted and numbered from 1"
@@ -17,21 +13,21 @@ var quantiles = []Function{
 		Formula: "(x[floor((n+1)/2)] + x[ceil((n+1)/2)]) / 2" + sorted, Empty: noneOfNone, Source: pythonStatistics + ".median",
 		Example: "median(x) of 3, 1, 4, 2 is 2.5",
 		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).median), ofFew: (*Few).median,
-		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Level),
+		Traits: Traits{Safe, Weighted, Varies, Level},
 	},
 	{
 		Name: "q1", Doc: "the first quartile",
 		Formula: "the value at position `(n+1)/4`, interpolated linearly. The position is clamped between 1 and `n`" + sorted, Empty: noneOfNone, Source: weibull,
 		Example: "q1(x) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 2.75",
 		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q1), ofFew: (*Few).q1,
-		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Level),
+		Traits: Traits{Safe, Weighted, Varies, Level},
 	},
 	{
 		Name: "q3", Doc: "the third quartile",
 		Formula: "the value at position `3*(n+1)/4`, interpolated linearly. The position is clamped between 1 and `n`" + sorted, Empty: noneOfNone, Source: weibull,
 		Example: "q3(x) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 8.25",
 		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Samples, Value: of((*samples).q3), ofFew: (*Few).q3,
-		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Level),
+		Traits: Traits{Safe, Weighted, Varies, Level},
 	},
 	percentiles["p95"],
 	{
@@ -42,7 +38,7 @@ var quantiles = []Function{
 		Source:  "Hyndman & Fan 1996, types 6 to 8; numpy.quantile's weibull, linear and median_unbiased",
 		Example: "quantile(x, 0.9) of 1, 2, 3, 4, 5, 6, 7, 8, 9, 10 is 9.9",
 		Unit:    SameUnit, Params: quantileParams, Kind: Samples, With: quantile,
-		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Level),
+		Traits: Traits{Safe, Weighted, Varies, Level},
 	},
 	{
 		Name: "approx_quantile", Doc: "an estimate of the quantile that is accurate to within 1%, computed without storing the values",
@@ -50,7 +46,7 @@ var quantiles = []Function{
 		Source:  "inverted CDF: Hyndman & Fan 1996, type 1; DDSketch (Masson, Rim & Lee 2019), 64 linear buckets from one power of 2 to the next",
 		Example: "approx_quantile(x, 0.5) of 2, 1, 900 is 2.015625",
 		Unit:    SameUnit, Params: quantileParams[:1], Kind: Sketch, With: approxQuantile,
-		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Level),
+		Traits: Traits{Safe, Weighted, Varies, Level},
 	},
 }
 

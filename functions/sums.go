@@ -1,10 +1,6 @@
 package functions
 
-import (
-	"math"
-
-	"github.com/aggrun/aggrun/internal/traits"
-)
+import "math"
 
 var sumsAndMeans = []Function{
 	{
@@ -12,21 +8,21 @@ var sumsAndMeans = []Function{
 		Formula: "sum(x)", Empty: noneOfNone, Source: "Python math.fsum; " + shiftedSums,
 		Example: "sum(x) of 3, 1, 4 is 8",
 		Unit:    SameUnit, Operation: true, Kind: Moments, Value: of((*moments).sum), ofFew: (*Few).sum,
-		decisions: traits.Decide(traits.Safe, traits.Added, traits.Varies, traits.Other),
+		Traits: Traits{Safe, Added, Varies, Other},
 	},
 	{
 		Name: "mean", Doc: "the arithmetic mean",
 		Formula: "sum(x) / n", Empty: noneOfNone, Source: pythonStatistics + ".mean; " + shiftedSums,
 		Example: "mean(x) of 3, 1, 5 is 3",
 		Unit:    SameUnit, Operation: true, FirstValue: true, Kind: Moments, Value: of((*moments).mean), ofFew: (*Few).mean,
-		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Level),
+		Traits: Traits{Safe, Weighted, Varies, Level},
 	},
 	{
 		Name: "rms", Doc: "the root mean square",
 		Formula: "sqrt(sum(x^2) / n)", Empty: noneOfNone, Source: "IEC 60050-103, 103-02-02; " + shiftedSums,
 		Example: "rms(x) of 1, 7, -5 is 5",
 		Unit:    SameUnit, Operation: true, Kind: Moments, Value: of((*moments).rms), ofFew: (*Few).rms,
-		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Other),
+		Traits: Traits{Safe, Weighted, Varies, Other},
 	},
 }
 

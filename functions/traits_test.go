@@ -6,14 +6,12 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
-
-	"github.com/aggrun/aggrun/internal/traits"
 )
 
 func TestEveryFunctionHasDecisions(t *testing.T) {
 	for _, f := range All() {
-		if f.decisions == (decisions{}) {
-			t.Errorf("%s has no decisions. Add `decisions: traits.Decide(...)` to its entry, as package internal/traits explains", f.Name)
+		if f.Traits == (Traits{}) {
+			t.Errorf("%s has no traits. Add them to its entry, as traits.go explains", f.Name)
 		}
 	}
 }
@@ -61,7 +59,7 @@ func resultOfRows(f Function, rows []traitRow) (number float64, text string) {
 // The functions of series and of the window itself do not read their results from records alone, so they are left out.
 func TestDecisionsAreTrue(t *testing.T) {
 	for _, f := range slices.Concat(valued(), lists) {
-		decided := traits.Of(f)
+		decided := f.Traits
 		r := rand.New(rand.NewPCG(1, 2))
 		ignoresRepeats := true
 		for range 50 {
@@ -75,11 +73,11 @@ func TestDecisionsAreTrue(t *testing.T) {
 			if turnsBack {
 				t.Fatalf("%s goes from %v to %v, against its Trend", f.Name, before, after)
 			}
-			if decided.Result == traits.Whole && after != math.Trunc(after) {
+			if decided.Result == Whole && after != math.Trunc(after) {
 				t.Fatalf("%s gives %v, which is not Whole", f.Name, after)
 			}
 		}
-		if isIgnored := decided.Repeats == traits.Ignored; isIgnored != ignoresRepeats {
+		if isIgnored := decided.Repeats == Ignored; isIgnored != ignoresRepeats {
 			t.Errorf("%s ignores repeated records: %t, but its entry says %t", f.Name, ignoresRepeats, isIgnored)
 		}
 	}

@@ -1,10 +1,6 @@
 package functions
 
-import (
-	"math"
-
-	"github.com/aggrun/aggrun/internal/traits"
-)
+import "math"
 
 const aboutTheMeans = "sum((x - mean(x)) * (y - mean(y)))"
 
@@ -16,7 +12,7 @@ var trends = []Function{
 		Source:  pythonStatistics + ".linear_regression; SQL REGR_SLOPE(x, t); " + shiftedSums,
 		Example: "slope(x) of 1 at 10 s, 2 at 12 s, 3 at 14 s is 0.5",
 		Unit:    PerSecondUnit, Operation: true, Kind: Comoments, Value: of((*comoments).slope),
-		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Other),
+		Traits: Traits{Safe, Weighted, Varies, Other},
 	},
 	{
 		Name: "corr", Doc: "the Pearson correlation coefficient, which ranges from -1 to 1",
@@ -25,7 +21,7 @@ var trends = []Function{
 		Source:  pythonStatistics + ".correlation; SQL CORR; " + shiftedSums,
 		Example: "corr(x, y) of 1 with 1, 2 with 3, 3 with 2 is 0.5",
 		Unit:    NoUnit, Takes: TwoNumbers, Kind: Comoments, Value: of((*comoments).corr),
-		decisions: traits.Decide(traits.Safe, traits.Weighted, traits.Varies, traits.Other),
+		Traits: Traits{Safe, Weighted, Varies, Other},
 	},
 }
 

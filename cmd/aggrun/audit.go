@@ -17,7 +17,7 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/progress"
 	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -121,7 +121,7 @@ func (o *auditOptions) run(ctx context.Context, s streams) error {
 
 // selected returns the plans that --only and --window leave. A name or a size that selects nothing is a mistake, since the
 // user would take it for checked.
-func (o *auditOptions) selected(all []*pipeline.Plan) (plans []*pipeline.Plan, err error) {
+func (o *auditOptions) selected(all []*planner.Plan) (plans []*planner.Plan, err error) {
 	named, err := only(all, o.only)
 	if err != nil {
 		return nil, err
@@ -154,7 +154,7 @@ func (o *auditOptions) selects(w spec.Window) bool {
 }
 
 // options returns what the flags ask of the selected plans.
-func (o *auditOptions) options(plans, all []*pipeline.Plan) (options auditapi.Options, err error) {
+func (o *auditOptions) options(plans, all []*planner.Plan) (options auditapi.Options, err error) {
 	options = auditapi.Options{NoDatabase: o.noDatabase, Only: o.only, Topics: o.topics, Selects: o.selects}
 	now := time.Now()
 	if options.From, options.To, err = o.between(plans, now); err != nil {
@@ -170,7 +170,7 @@ func (o *auditOptions) options(plans, all []*pipeline.Plan) (options auditapi.Op
 			return options, fmt.Errorf("--allow: %w", err)
 		}
 		if a.Pipeline != "" && !slices.Contains(planNames(all), a.Pipeline) {
-			return options, fmt.Errorf("--allow: there is no pipeline %s%s", a.Pipeline, pipeline.DidYouMean(a.Pipeline, planNames(all)))
+			return options, fmt.Errorf("--allow: there is no pipeline %s%s", a.Pipeline, planner.DidYouMean(a.Pipeline, planNames(all)))
 		}
 		allowed[a] = true
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/gctuning"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/progress"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -146,7 +146,7 @@ func (o *backfillOptions) request() (r kafka.BackfillRequest, err error) {
 }
 
 // elsewhere gives the plans the sink of --sink, which must be none of the live pipelines'.
-func (o *backfillOptions) elsewhere(plans, live []*pipeline.Plan) ([]*pipeline.Plan, error) {
+func (o *backfillOptions) elsewhere(plans, live []*planner.Plan) ([]*planner.Plan, error) {
 	plans, err := o.withSink(plans, o.sink)
 	if err != nil || o.sink == "" {
 		return plans, err
@@ -163,13 +163,13 @@ func (o *backfillOptions) elsewhere(plans, live []*pipeline.Plan) ([]*pipeline.P
 }
 
 // withSink returns the plans with another sink.topic, unless that is empty.
-func (f *specs) withSink(plans []*pipeline.Plan, sink string) ([]*pipeline.Plan, error) {
+func (f *specs) withSink(plans []*planner.Plan, sink string) ([]*planner.Plan, error) {
 	if sink == "" {
 		return plans, nil
 	}
-	var moved []*pipeline.Plan
+	var moved []*planner.Plan
 	for _, p := range plans {
-		plan, err := pipeline.Compile(p.Spec.WithSink(sink), pipeline.Options{VM: f.vm})
+		plan, err := planner.Compile(p.Spec.WithSink(sink), planner.Options{VM: f.vm})
 		if err != nil {
 			return nil, fmt.Errorf("--sink %s cannot be the sink.topic of pipeline %s:\n%w", sink, p.Spec.Name, err)
 		}

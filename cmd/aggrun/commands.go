@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
 // patience bounds how long a cluster may take to answer a request of a command.
@@ -108,7 +108,7 @@ func unknownCommand(root *cobra.Command, name string) error {
 			meant = c.Name()
 		}
 	}
-	return fmt.Errorf("unknown command %s%s; run `aggrun help` to list the commands", name, pipeline.DidYouMean(meant, known))
+	return fmt.Errorf("unknown command %s%s; run `aggrun help` to list the commands", name, planner.DidYouMean(meant, known))
 }
 
 // atMost allows up to n arguments in addition to the flags.

@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
 // completeFromFlag is --complete-from, with which users overrule aggrun's estimate of what retention has removed.
@@ -21,7 +21,7 @@ func (f *completeFromFlag) bind(fs *pflag.FlagSet, usage string) {
 }
 
 // over returns the time for kafka.Config, or nil if the flag is not set. A date is in the time zone of the plans.
-func (f *completeFromFlag) over(plans []*pipeline.Plan) (*time.Time, error) {
+func (f *completeFromFlag) over(plans []*planner.Plan) (*time.Time, error) {
 	if !f.Given() {
 		return nil, nil
 	}

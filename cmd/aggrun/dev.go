@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
-	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/broker/embedded"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 )
 
@@ -114,10 +114,10 @@ func (o *devOptions) pipelines(ctx context.Context, cluster *embedded.Cluster, s
 }
 
 // createSources creates the topics that plans name and that none of them writes. Their producers can start only later.
-func createSources(cluster *embedded.Cluster, plans []*pipeline.Plan) {
+func createSources(cluster *embedded.Cluster, plans []*planner.Plan) {
 	for _, plan := range plans {
 		for _, topic := range plan.Exact() {
-			if !slices.ContainsFunc(plans, func(other *pipeline.Plan) bool { return other.Writes(topic) }) {
+			if !slices.ContainsFunc(plans, func(other *planner.Plan) bool { return other.Writes(topic) }) {
 				_ = cluster.Fake().CreateTopic(topic, 1, nil) // it may be in --dir; the start reports one that is missing
 			}
 		}

@@ -17,8 +17,8 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/progress"
 	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -94,7 +94,7 @@ func (o *explainOptions) run(ctx context.Context, s streams) error {
 	}
 	meter := progress.New(s.err)
 	meter.Log = o.logger(meter)
-	cfg, err := o.config(s, loaded, []*pipeline.Plan{plan}, all, meter)
+	cfg, err := o.config(s, loaded, []*planner.Plan{plan}, all, meter)
 	if err != nil {
 		return err
 	}
@@ -137,7 +137,7 @@ func (o *explainOptions) run(ctx context.Context, s streams) error {
 
 // chooseSize returns the plan of the pipeline and window size to explain. Sessions and spans have no sizes, so for them
 // it returns --window as a length.
-func (o *explainOptions) chooseSize(all []*pipeline.Plan) (*pipeline.Plan, time.Duration, error) {
+func (o *explainOptions) chooseSize(all []*planner.Plan) (*planner.Plan, time.Duration, error) {
 	plans, err := only(all, o.only)
 	if err != nil {
 		return nil, 0, err
@@ -166,7 +166,7 @@ func (o *explainOptions) chooseSize(all []*pipeline.Plan) (*pipeline.Plan, time.
 }
 
 // lengthsOf names the window sizes of a plan.
-func lengthsOf(plan *pipeline.Plan) (lengths []string) {
+func lengthsOf(plan *planner.Plan) (lengths []string) {
 	for _, size := range plan.Sizes() {
 		lengths = append(lengths, size.Spec.Window.Length())
 	}

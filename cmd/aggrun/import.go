@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/importspec"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -63,11 +63,11 @@ func convert(args []string, env importspec.Env) (importspec.Result, error) {
 }
 
 // loadText makes the checks of vet on a spec that a command has written.
-func loadText(name, text string) (*spec.Spec, []*pipeline.Plan, error) {
+func loadText(name, text string) (*spec.Spec, []*planner.Plan, error) {
 	loaded, err := spec.LoadYAML(name, []byte(text))
 	if err != nil {
 		return nil, nil, err
 	}
-	plans, err := compile(loaded.Pipelines, pipeline.Options{})
+	plans, err := compile(loaded.Pipelines, planner.Options{})
 	return loaded, plans, err
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -17,7 +17,7 @@ import (
 // Two plans share a sink only if a pattern of one matches a topic or a pattern of the other, and its
 // sink.topic leads to the other's sink. Either condition rules out most pairs, but not in every spec:
 // many pipelines may have one source, or one sink.topic. So the one with fewer candidates is used.
-func overlaps(plans []*pipeline.Plan) [][]int {
+func overlaps(plans []*planner.Plan) [][]int {
 	bySource, bySink := literalIndex{}, literalIndex{}
 	for i, p := range plans {
 		for _, s := range p.Spec.Sources {
@@ -54,7 +54,7 @@ var (
 )
 
 // namesOf returns the topics, globs and regular expressions of a plan's sources.
-func namesOf(p *pipeline.Plan) (names []string) {
+func namesOf(p *planner.Plan) (names []string) {
 	for _, s := range p.Spec.Sources {
 		if names = append(names, s.Topics...); s.Regex != "" {
 			names = append(names, s.Regex)

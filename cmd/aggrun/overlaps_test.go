@@ -9,18 +9,18 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // plansOf compiles n pipelines with the source and the sink that each returns.
-func plansOf(t *testing.T, n int, each func(i int) (spec.Source, string)) (plans []*pipeline.Plan) {
+func plansOf(t *testing.T, n int, each func(i int) (spec.Source, string)) (plans []*planner.Plan) {
 	t.Helper()
 	for i := range n {
 		source, sink := each(i)
 		p := spec.Pipeline{Name: fmt.Sprint("p", i), Sources: []spec.Source{source}, Window: spec.Window{Size: 1e9}, Operations: []string{"mean"}}
 		p.Sink.Topic = sink
-		plan, err := pipeline.Compile(p, pipeline.Options{})
+		plan, err := planner.Compile(p, planner.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

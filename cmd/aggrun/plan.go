@@ -16,7 +16,7 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/planprint"
 	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -213,7 +213,7 @@ func warnOfAllowances(w io.Writer, plan *planprint.Plan) {
 	}
 	for _, a := range plan.Allow {
 		if len(known) > 0 && !slices.Contains(known, cmp.Or(a.Pipeline, known[0])) {
-			fmt.Fprintf(w, "aggrun: --allow %s:%s: there is no pipeline %[2]s%s\n", a.Code, a.Pipeline, pipeline.DidYouMean(a.Pipeline, known))
+			fmt.Fprintf(w, "aggrun: --allow %s:%s: there is no pipeline %[2]s%s\n", a.Code, a.Pipeline, planner.DidYouMean(a.Pipeline, known))
 		}
 	}
 }

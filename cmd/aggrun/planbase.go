@@ -9,7 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -19,7 +19,7 @@ import (
 // base is what can be used of the specs before a change.
 type base struct {
 	spec     *spec.Spec // nil: nothing
-	plans    []*pipeline.Plan
+	plans    []*planner.Plan
 	invalid  []string // the ids of the pipelines that cannot be compiled
 	findings []finding.Finding
 }
@@ -37,7 +37,7 @@ func (o *planOptions) loadBase() (b base) {
 		return b
 	}
 	for _, p := range b.spec.Pipelines {
-		if plans, err := compile([]spec.Pipeline{p}, pipeline.Options{}); err == nil {
+		if plans, err := compile([]spec.Pipeline{p}, planner.Options{}); err == nil {
 			b.plans = append(b.plans, plans...)
 		} else {
 			b.invalid = append(b.invalid, p.Identity())
@@ -54,7 +54,7 @@ func (b *base) note(what string, err error) {
 
 // sharedTables finds the lookup tables that the base and the new specs read from the same file, as when the base is a
 // copy of the spec in the same folder. An edit of such a table would look like no change.
-func (b *base) sharedTables(next []*pipeline.Plan) (found []finding.Finding) {
+func (b *base) sharedTables(next []*planner.Plan) (found []finding.Finding) {
 	old := tableFiles(b.plans)
 	for _, file := range tableFiles(next) {
 		if slices.ContainsFunc(old, func(other string) bool { return isSameFile(file, other) }) {
@@ -65,7 +65,7 @@ func (b *base) sharedTables(next []*pipeline.Plan) (found []finding.Finding) {
 	return found
 }
 
-func tableFiles(plans []*pipeline.Plan) (files []string) {
+func tableFiles(plans []*planner.Plan) (files []string) {
 	for _, p := range plans {
 		for _, source := range p.Spec.Sources {
 			for _, l := range source.Lookups {

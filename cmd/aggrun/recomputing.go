@@ -10,7 +10,7 @@ import (
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -37,7 +37,7 @@ func (o *recomputing) bindCluster(fs *pflag.FlagSet) {
 }
 
 // config returns the configuration for some of all loaded plans.
-func (o *recomputing) config(s streams, loaded *spec.Spec, plans, all []*pipeline.Plan, log io.Writer) (cfg kafka.Config, err error) {
+func (o *recomputing) config(s streams, loaded *spec.Spec, plans, all []*planner.Plan, log io.Writer) (cfg kafka.Config, err error) {
 	cfg = kafka.Config{Group: o.group.over(loaded), Writers: all, Log: o.logger(log), Fatal: fatal(s), Timing: timing}
 	cfg.Flags = repeatFlags(o.flags)
 	if cfg.CompleteFrom, err = o.completeFrom.over(plans); err != nil {
@@ -68,7 +68,7 @@ func (o *rangeFlags) requireRange() error {
 }
 
 // between returns the times of --from and --to.
-func (o *rangeFlags) between(plans []*pipeline.Plan, now time.Time) (from, to time.Time, err error) {
+func (o *rangeFlags) between(plans []*planner.Plan, now time.Time) (from, to time.Time, err error) {
 	zone, err := zoneFor(plans, &o.from, &o.to)
 	if err != nil {
 		return from, to, err

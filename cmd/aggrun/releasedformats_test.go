@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
 )
 
 // This file checks that a loaded recording contains the format that its test is about. Without these checks, a release
@@ -24,10 +24,10 @@ const (
 )
 
 // wantCheckpoint checks that at least one of a group's checkpoints has something.
-func (s *stage) wantCheckpoint(group, what string, has func(pipeline.Checkpoint) bool) {
+func (s *stage) wantCheckpoint(group, what string, has func(checkpoint.Checkpoint) bool) {
 	s.t.Helper()
 	for _, line := range s.storedOffsets([]string{group}) {
-		c, err := pipeline.DecodeCheckpoint(line.Offset.Metadata, line.Offset.At)
+		c, err := checkpoint.DecodeCheckpoint(line.Offset.Metadata, line.Offset.At)
 		if err != nil {
 			s.t.Fatal(err)
 		}
@@ -40,18 +40,18 @@ func (s *stage) wantCheckpoint(group, what string, has func(pipeline.Checkpoint)
 
 func (s *stage) wantSection(group string, number int) {
 	s.t.Helper()
-	s.wantCheckpoint(group, "the section of this test", func(c pipeline.Checkpoint) bool { return c.Sections[number] != "" })
+	s.wantCheckpoint(group, "the section of this test", func(c checkpoint.Checkpoint) bool { return c.Sections[number] != "" })
 }
 
 // hasWarnedWindows reports whether the section of warnings, which every checkpoint has, lists any.
-func hasWarnedWindows(c pipeline.Checkpoint) bool {
+func hasWarnedWindows(c checkpoint.Checkpoint) bool {
 	ranges, _ := c.Warned()
 	return len(ranges) > 0
 }
 
 // hasArrivals reports whether a checkpoint points to deduplication state of version 3. The label of that version is a
 // masked form of the label with which the section of unique begins.
-func hasArrivals(c pipeline.Checkpoint) bool {
+func hasArrivals(c checkpoint.Checkpoint) bool {
 	const mask = 0x33333333
 	label, _ := binary.Uvarint([]byte(c.Sections[sectionUnique]))
 	return uint64(c.Snapshot().UniqueLabel) == label^mask

@@ -13,7 +13,7 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 )
 
@@ -60,7 +60,7 @@ func (o *tableSchemas) print(ctx context.Context, s streams, of *inspection) err
 
 // chooseDatabase returns the database whose tables are printed. The output is meant for one connection, so it never has
 // those of several.
-func chooseDatabase(plans []*pipeline.Plan, wanted string) (string, error) {
+func chooseDatabase(plans []*planner.Plan, wanted string) (string, error) {
 	var used []string
 	for _, p := range plans {
 		if export := p.Spec.Export; export.Enabled() && !slices.Contains(used, export.To) {

@@ -8,7 +8,9 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/spec"
@@ -17,7 +19,7 @@ import (
 // summarise prints what happened to the records that were read. A pipeline whose records hold several
 // objects has a second line, for its rows. Counts that only some specs produce are printed if they are not 0.
 func summarise(w io.Writer, reports []kafka.Report) {
-	var all pipeline.Counts
+	var all engine.Counts
 	for _, r := range reports {
 		all.Add(total(r))
 	}
@@ -29,7 +31,7 @@ func summarise(w io.Writer, reports []kafka.Report) {
 		}
 		fmt.Fprintln(t)
 	}
-	counts := func(name string, f pipeline.Fates, other, results, tombstones any) {
+	counts := func(name string, f engine.Outcomes, other, results, tombstones any) {
 		line(fmt.Sprintf("%s\t%d\t%d\t%d\t%d\t%v\t%v\t", name, f.Aggregated, f.Late, f.Skipped, f.Bad, other, results), [6]any{f.Filtered, f.LatePartial, f.Deleted, tombstones, f.Outside, f.Duplicate})
 	}
 	line("pipeline\taggregated\tlate\tskipped\tdead letters\tother\tresults\t", [6]any{"filtered", "partly late", "deleted", "tombstones", "outside spans", "duplicates"})
@@ -66,9 +68,9 @@ func tellOpenWindows(w io.Writer, monitor *kafka.Monitor) {
 }
 
 // oldestEnds returns the end of the oldest open window of each shard that has any in one of a plan's sizes.
-func oldestEnds(shards []pipeline.ShardStatus, plan, size *pipeline.Plan) (all []int64) {
+func oldestEnds(shards []engine.ShardStatus, plan, size *planner.Plan) (all []int64) {
 	for _, s := range shards {
-		if s.Due != pipeline.None && plan.SizeOf(s.Sink) == size {
+		if s.Due != stream.None && plan.SizeOf(s.Sink) == size {
 			all = append(all, s.Due-s.Grace)
 		}
 		all = append(all, oldestEnds(s.Rollups, plan, size)...)
@@ -77,7 +79,7 @@ func oldestEnds(shards []pipeline.ShardStatus, plan, size *pipeline.Plan) (all [
 }
 
 // nameWindows describes the open windows of one size. end is that of the oldest one.
-func nameWindows(size *pipeline.Plan, end int64) string {
+func nameWindows(size *planner.Plan, end int64) string {
 	window := size.Spec.Window
 	switch window.Kind() {
 	case spec.KindSessions:

@@ -8,14 +8,16 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 )
 
 func TestSummaryOfRecordsAndRows(t *testing.T) {
-	counts := pipeline.Counts{Aggregated: 5, Bad: 3, Filtered: 2, Deleted: 2, Other: 3, Tombstones: 1, Further: 7, Extra: pipeline.Fates{Aggregated: 4, Bad: 2, Deleted: 1}}
+	counts := engine.Counts{Aggregated: 5, Bad: 3, Filtered: 2, Deleted: 2, Other: 3, Tombstones: 1, Further: 7, Extra: engine.Outcomes{Aggregated: 4, Bad: 2, Deleted: 1}}
 	var got strings.Builder
-	summarise(&got, []kafka.Report{{Pipeline: "p", Counts: map[pipeline.Partition]pipeline.Counts{{}: counts}, Results: 1}})
+	summarise(&got, []kafka.Report{{Pipeline: "p", Counts: map[stream.Partition]engine.Counts{{}: counts}, Results: 1}})
 	const want = "" +
 		"  pipeline  aggregated  late  skipped  dead letters  other  results  deleted  tombstones\n" +
 		"         p           1     0        0             1      2        1        1           1\n" +
@@ -28,7 +30,7 @@ func TestSummaryOfRecordsAndRows(t *testing.T) {
 // A second stage waits one second, although the default of its spec is two minutes.
 func TestOldestWindowGoesByTheGraceInForce(t *testing.T) {
 	plan := plansFromYAML(t, "p: {source: a, window: 1m, operations: max}")[0]
-	shards := []pipeline.ShardStatus{{Sink: "a-aggregated", Due: int64(61 * time.Second), Grace: int64(time.Second)}}
+	shards := []engine.ShardStatus{{Sink: "a-aggregated", Due: int64(61 * time.Second), Grace: int64(time.Second)}}
 	if got := nameWindows(plan, oldestEnds(shards, plan, plan)[0]); !strings.HasSuffix(got, " 1970-01-01T00:00:00Z") {
 		t.Errorf("got %s", got)
 	}
@@ -52,7 +54,7 @@ func TestFirstResultDue(t *testing.T) {
 	f("", "window: {size: 1s, grace: 1s}, idle: 10s")
 }
 
-func plansFromYAML(t *testing.T, pipelines ...string) []*pipeline.Plan {
+func plansFromYAML(t *testing.T, pipelines ...string) []*planner.Plan {
 	t.Helper()
 	path := saveShown(t, "spec.yaml", "pipelines: {"+strings.Join(pipelines, ", ")+"}")
 	_, plans, err := (&specs{paths: []string{path}}).load()

@@ -17,8 +17,8 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/display"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -107,7 +107,7 @@ func (o *tailOptions) bind(fs *pflag.FlagSet) {
 
 func (o *tailOptions) run(ctx context.Context, s streams, args []string) error {
 	var loaded *spec.Spec
-	var plans []*pipeline.Plan
+	var plans []*planner.Plan
 	if len(o.paths) > 0 {
 		var err error
 		if loaded, plans, err = o.load(); err != nil {
@@ -152,7 +152,7 @@ func (o *tailOptions) run(ctx context.Context, s streams, args []string) error {
 }
 
 // name returns the topic or pipeline that is asked for. The only pipeline of the specs needs no name.
-func (o *tailOptions) name(args []string, plans []*pipeline.Plan) (string, error) {
+func (o *tailOptions) name(args []string, plans []*planner.Plan) (string, error) {
 	switch {
 	case len(args) == 1 && o.pipeline == "":
 		return args[0], nil
@@ -168,17 +168,17 @@ func (o *tailOptions) name(args []string, plans []*pipeline.Plan) (string, error
 }
 
 // concerned returns the pipeline that writes a topic, or else those that read it.
-func concerned(plans []*pipeline.Plan, topic string) []*pipeline.Plan {
-	if i := slices.IndexFunc(plans, func(p *pipeline.Plan) bool { return p.Writes(topic) }); i >= 0 {
+func concerned(plans []*planner.Plan, topic string) []*planner.Plan {
+	if i := slices.IndexFunc(plans, func(p *planner.Plan) bool { return p.Writes(topic) }); i >= 0 {
 		return plans[i : i+1]
 	}
-	return slices.DeleteFunc(slices.Clone(plans), func(p *pipeline.Plan) bool { return !p.Matches(topic, plans) })
+	return slices.DeleteFunc(slices.Clone(plans), func(p *planner.Plan) bool { return !p.Matches(topic, plans) })
 }
 
 // sourceOf returns the first source that names a schema file for a topic, or reads it as plain text.
 // A pipeline's name comes first.
-func sourceOf(plans []*pipeline.Plan, name string) spec.Source {
-	if !slices.ContainsFunc(plans, func(p *pipeline.Plan) bool { return p.Spec.Name == name || p.Writes(name) }) {
+func sourceOf(plans []*planner.Plan, name string) spec.Source {
+	if !slices.ContainsFunc(plans, func(p *planner.Plan) bool { return p.Spec.Name == name || p.Writes(name) }) {
 		for _, p := range plans {
 			i, ok := p.SourceOf(name)
 			if !ok {
@@ -194,8 +194,8 @@ func sourceOf(plans []*pipeline.Plan, name string) spec.Source {
 }
 
 // tailed returns the topics of a name: that of a topic, or of a pipeline. If both have the name, it means the pipeline.
-func tailed(name string, topics []string, plans []*pipeline.Plan) (found []string, of []*pipeline.Plan, err error) {
-	i := slices.IndexFunc(plans, func(p *pipeline.Plan) bool { return p.Spec.Name == name })
+func tailed(name string, topics []string, plans []*planner.Plan) (found []string, of []*planner.Plan, err error) {
+	i := slices.IndexFunc(plans, func(p *planner.Plan) bool { return p.Spec.Name == name })
 	switch {
 	case i >= 0:
 		of = plans[i : i+1]
@@ -213,7 +213,7 @@ func tailed(name string, topics []string, plans []*pipeline.Plan) (found []strin
 	if len(plans) == 0 {
 		hint = "; to name a pipeline, pass its spec with -f"
 	}
-	return nil, nil, fmt.Errorf("tail: the cluster has no topic %s%s%s", name, pipeline.DidYouMean(name, known), hint)
+	return nil, nil, fmt.Errorf("tail: the cluster has no topic %s%s%s", name, planner.DidYouMean(name, known), hint)
 }
 
 // schemas returns the registry that has the schemas of a topic: that of the sinks or of the sources.
@@ -265,9 +265,9 @@ func (o *tailOptions) print(ctx context.Context, s streams, zone *time.Location,
 }
 
 // sinksAmong returns the topics among these that the plans write results to.
-func sinksAmong(plans []*pipeline.Plan, topics []string) []string {
+func sinksAmong(plans []*planner.Plan, topics []string) []string {
 	return slices.DeleteFunc(slices.Clone(topics), func(topic string) bool {
-		return !slices.ContainsFunc(plans, func(p *pipeline.Plan) bool {
+		return !slices.ContainsFunc(plans, func(p *planner.Plan) bool {
 			return p.Writes(topic) && topic != p.DeadLetter() && !p.WritesUpdates(topic)
 		})
 	})

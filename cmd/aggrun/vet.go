@@ -9,7 +9,7 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/planprint"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -73,7 +73,7 @@ func (s streams) warn(found []finding.Finding, format string) {
 }
 
 // patternSinks finds pipelines whose patterns lead to one sink.
-func patternSinks(plans []*pipeline.Plan) spec.Errors {
+func patternSinks(plans []*planner.Plan) spec.Errors {
 	var mistakes spec.Errors
 	for i, earlier := range overlaps(plans) {
 		for _, j := range earlier {

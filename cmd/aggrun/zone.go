@@ -6,15 +6,15 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
 // zoneFor returns the zone in which the dates of some flags are read: that of the pipelines' windows, or UTC.
-func zoneFor(plans []*pipeline.Plan, times ...*flags.When) (*time.Location, error) {
+func zoneFor(plans []*planner.Plan, times ...*flags.When) (*time.Location, error) {
 	if len(plans) == 0 {
 		return time.UTC, nil
 	}
-	zone := func(p *pipeline.Plan) *time.Location { return cmp.Or(p.Spec.Window.Timezone, time.UTC) }
+	zone := func(p *planner.Plan) *time.Location { return cmp.Or(p.Spec.Window.Timezone, time.UTC) }
 	first := plans[0]
 	for _, when := range times {
 		for _, p := range plans {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/dashboard"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -29,7 +29,7 @@ func (d *Detail) account(s *standing) {
 }
 
 // entries returns the lines of an account. Fates that few pipelines have are left out while they are 0.
-func (s *standing) entries(f pipeline.Fates) []Entry {
+func (s *standing) entries(f engine.Outcomes) []Entry {
 	aggregated, skipped := "counted in all their windows", "older than the first complete window"
 	if f.LatePartial > 0 {
 		aggregated = "including " + dashboard.Digits(f.LatePartial) + " that arrived too late for some windows"
@@ -70,7 +70,7 @@ func (s *standing) entries(f pipeline.Fates) []Entry {
 func entry(name string, n int64, more string) Entry { return Entry{name, dashboard.Digits(n), more} }
 
 // total is the last line of an account. n was counted in another place than the fates.
-func total(name string, n int64, f pipeline.Fates) Entry {
+func total(name string, n int64, f engine.Outcomes) Entry {
 	if miss := n - f.Sum(); miss != 0 {
 		return entry(name, n, "differs from the sum by "+dashboard.Digits(miss)+"; please report this as a bug")
 	}

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/dashboard"
-	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
 )
 
 // This file chooses, orders and names the series that are plotted. They all have the same window size.
@@ -30,7 +30,7 @@ type chosen struct {
 }
 
 // sinksOf returns the sink of a shard for each window size.
-func sinksOf(shard *pipeline.ShardStatus) []string {
+func sinksOf(shard *engine.ShardStatus) []string {
 	sinks := []string{shard.Sink}
 	for i := range shard.Rollups {
 		sinks = append(sinks, shard.Rollups[i].Sink)
@@ -78,12 +78,12 @@ func (s *standing) expected(q url.Values) chosen {
 	return c
 }
 
-func (c *chosen) sinkOf(shard *pipeline.ShardStatus) string {
+func (c *chosen) sinkOf(shard *engine.ShardStatus) string {
 	sinks := sinksOf(shard)
 	return sinks[min(c.size, len(sinks)-1)] // A reload may just have changed the sizes.
 }
 
-func (c *chosen) addRanks(shard *pipeline.ShardStatus, health ranking) {
+func (c *chosen) addRanks(shard *engine.ShardStatus, health ranking) {
 	whole := results.Series{Sink: c.sinkOf(shard)}
 	if _, known := c.ranks[whole]; !known {
 		c.ranks[whole] = health.healthy

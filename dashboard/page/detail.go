@@ -12,7 +12,9 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/outlook"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -137,7 +139,7 @@ func windowText(w spec.Window) string {
 }
 
 // sourcesOf names the topics that a pipeline reads, as the spec does.
-func sourcesOf(p *pipeline.Plan) string {
+func sourcesOf(p *planner.Plan) string {
 	var all []string
 	for _, source := range p.Spec.Sources {
 		if source.Regex != "" {
@@ -206,7 +208,7 @@ func (d *Detail) lost(s *standing, now time.Time) {
 }
 
 // shardOf returns the shard of a series, or the one whose windows wait longest.
-func (s *standing) shardOf(sink, topic string) *pipeline.ShardStatus {
+func (s *standing) shardOf(sink, topic string) *engine.ShardStatus {
 	found := s.slow
 	for i := range s.Worker.Shards {
 		shard := &s.Worker.Shards[i]
@@ -226,11 +228,11 @@ func (s *standing) shardOf(sink, topic string) *pipeline.ShardStatus {
 }
 
 // isSettled reports whether a shard has nothing left to write to a sink. That is unknown if other workers write to it too.
-func (s *standing) isSettled(shard *pipeline.ShardStatus, sink string) bool {
+func (s *standing) isSettled(shard *engine.ShardStatus, sink string) bool {
 	ofSink := withSink(shard, sink)
 	hasAllShards := ofSink.Sink == sink && s.Plan.Spec.Shard != spec.ShardPartition
-	return hasAllShards && ofSink.Due == pipeline.None && dashboard.Quiet(s.Pipeline, shard)
+	return hasAllShards && ofSink.Due == stream.None && dashboard.Quiet(s.Pipeline, shard)
 }
 
 // lagOf returns how many records of a partition are to be read.
-func (s *standing) lagOf(q *pipeline.PartitionStatus) int64 { return status.Lag(q, s.Logs) }
+func (s *standing) lagOf(q *engine.PartitionStatus) int64 { return status.Lag(q, s.Logs) }

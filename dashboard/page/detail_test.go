@@ -5,7 +5,8 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -90,7 +91,7 @@ func TestFieldIsKeptForASizeWithoutResults(t *testing.T) {
 
 func TestDeadLettersMatchTheTable(t *testing.T) {
 	s := reading("p", 1, 1)
-	s.Counts[pipeline.Partition{Topic: "dome-000"}] = pipeline.Counts{Aggregated: 93, Bad: 7}
+	s.Counts[stream.Partition{Topic: "dome-000"}] = engine.Counts{Aggregated: 93, Bad: 7}
 	s.Letters = 8
 	shows(t, serving(t, simple, nil, s), "/", "text/html", "dead-lettered<dd>7<")
 }

@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
 
 // Next is the window that is written next, and the partitions that it waits for.
@@ -23,7 +24,7 @@ type Next struct {
 	quiet bool   // the shard has neither lag nor recent records
 }
 
-func (s *standing) newNext(shard *pipeline.ShardStatus) *Next {
+func (s *standing) newNext(shard *engine.ShardStatus) *Next {
 	return &Next{Silent: silentOf(shard), quiet: dashboard.Quiet(s.Pipeline, shard)}
 }
 
@@ -39,7 +40,7 @@ type Slow struct {
 // slowest is how many partitions are named.
 const slowest = 5
 
-func (s *standing) next(shard *pipeline.ShardStatus, now time.Time) *Next {
+func (s *standing) next(shard *engine.ShardStatus, now time.Time) *Next {
 	window := s.Plan.Spec.Window
 	if window.Session > 0 {
 		return s.nextSession(shard, now)
@@ -49,7 +50,7 @@ func (s *standing) next(shard *pipeline.ShardStatus, now time.Time) *Next {
 	if window.Spans != nil {
 		return s.nextSpan(shard, now)
 	}
-	if shard.ClosedThrough == pipeline.None {
+	if shard.ClosedThrough == stream.None {
 		n.Text = "The first window is written once every partition has passed its end time."
 		n.list(s, waited, math.MaxInt64, now)
 		return n
@@ -64,7 +65,7 @@ func (s *standing) next(shard *pipeline.ShardStatus, now time.Time) *Next {
 }
 
 // waitedFor returns the partitions that are not silent.
-func waitedFor(shard *pipeline.ShardStatus) (waited []*pipeline.PartitionStatus) {
+func waitedFor(shard *engine.ShardStatus) (waited []*engine.PartitionStatus) {
 	for i := range shard.Partitions {
 		if q := &shard.Partitions[i]; !q.Idle {
 			waited = append(waited, q)
@@ -74,7 +75,7 @@ func waitedFor(shard *pipeline.ShardStatus) (waited []*pipeline.PartitionStatus)
 }
 
 // why says why a window is not written yet.
-func (s *standing) why(shard *pipeline.ShardStatus, waited []*pipeline.PartitionStatus, end, closes int64, now time.Time) string {
+func (s *standing) why(shard *engine.ShardStatus, waited []*engine.PartitionStatus, end, closes int64, now time.Time) string {
 	short := 0
 	for _, q := range waited {
 		if q.Watermark < closes {
@@ -108,10 +109,10 @@ func (s *standing) why(shard *pipeline.ShardStatus, waited []*pipeline.Partition
 
 // byClock says when a window closes if all partitions of its shard are idle. closes is its end plus grace. It names no
 // time for an import, because the verdict does that.
-func (s *standing) byClock(shard *pipeline.ShardStatus, subject string, closes int64) string {
+func (s *standing) byClock(shard *engine.ShardStatus, subject string, closes int64) string {
 	text := "All partitions are idle, so " + subject + " will close by the wall clock"
 	wait := time.Unix(0, closes).Sub(time.Unix(0, shard.ByClock))
-	if shard.ByClock == pipeline.None || shard.HistoryDue != 0 || wait < time.Second {
+	if shard.ByClock == stream.None || shard.HistoryDue != 0 || wait < time.Second {
 		return text + "."
 	}
 	text += " in about " + dashboard.Seconds(wait) + "."
@@ -123,9 +124,9 @@ func (s *standing) byClock(shard *pipeline.ShardStatus, subject string, closes i
 
 // list names the partitions that are furthest behind. Those that are in time keep their places,
 // whichever of them is slower by a moment.
-func (n *Next) list(s *standing, waited []*pipeline.PartitionStatus, closes int64, now time.Time) {
+func (n *Next) list(s *standing, waited []*engine.PartitionStatus, closes int64, now time.Time) {
 	calm := s.Clock(now) - int64(dashboard.BehindAfter)
-	slices.SortStableFunc(waited, func(a, b *pipeline.PartitionStatus) int {
+	slices.SortStableFunc(waited, func(a, b *engine.PartitionStatus) int {
 		return cmp.Compare(min(a.Watermark, calm), min(b.Watermark, calm))
 	})
 	shown := waited[:min(slowest, len(waited))]
@@ -151,7 +152,7 @@ func (n *Next) list(s *standing, waited []*pipeline.PartitionStatus, closes int6
 }
 
 // silent tells of the partitions that a shard's windows do not wait for.
-func silentOf(shard *pipeline.ShardStatus) string {
+func silentOf(shard *engine.ShardStatus) string {
 	n := len(shard.Partitions) - len(waitedFor(shard))
 	switch {
 	case n == 0:
@@ -163,7 +164,7 @@ func silentOf(shard *pipeline.ShardStatus) string {
 }
 
 // whenResumed ends a sentence about the results of a shard that is paused, or whose sink refuses them.
-func whenResumed(shard *pipeline.ShardStatus) string {
+func whenResumed(shard *engine.ShardStatus) string {
 	if shard.Hold.IsPaused() {
 		return "when the source is read again."
 	}

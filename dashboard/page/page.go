@@ -27,8 +27,8 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
-	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
 //go:embed templates static
@@ -39,8 +39,8 @@ var templates = template.Must(template.New("").Funcs(markup).ParseFS(files, "tem
 // Pages shows the pipelines of a process.
 type Pages struct {
 	Pipelines dashboard.Source
-	Specs     map[string]Spec                      // by pipeline; one that has none is not shown
-	Plans     func(pipeline string) *pipeline.Plan // in place of Specs, if plans can be reloaded
+	Specs     map[string]Spec                     // by pipeline; one that has none is not shown
+	Plans     func(pipeline string) *planner.Plan // in place of Specs, if plans can be reloaded
 	History   *dashboard.History
 	Events    *dashboard.Events // optional; shown for a pipeline whose status has no events
 	Results   Results           // nil: none are shown
@@ -56,7 +56,7 @@ type Pages struct {
 // Spec is a pipeline as the user wrote it, and its plan.
 type Spec struct {
 	Written string
-	Plan    *pipeline.Plan
+	Plan    *planner.Plan
 }
 
 func (p *Pages) specOf(name string) Spec {

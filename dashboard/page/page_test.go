@@ -22,8 +22,10 @@ import (
 
 	"github.com/aggrun/aggrun/dashboard"
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -31,7 +33,7 @@ import (
 var now = time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
 
 // planOf compiles a spec with one pipeline, p.
-func planOf(t testing.TB, text string) *pipeline.Plan {
+func planOf(t testing.TB, text string) *planner.Plan {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "spec.yaml")
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -41,7 +43,7 @@ func planOf(t testing.TB, text string) *pipeline.Plan {
 	if err != nil {
 		t.Fatal(err)
 	}
-	plan, err := pipeline.Compile(loaded.Pipelines[0], pipeline.Options{})
+	plan, err := planner.Compile(loaded.Pipelines[0], planner.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,23 +57,23 @@ func reading(name string, topics, partitions int) status.Pipeline {
 	at := now.Add(-time.Second).UnixNano()
 	p := status.Pipeline{
 		Name: name, State: status.Reading, Since: now.Add(-time.Hour), Work: status.Step, Begun: now, Told: now,
-		Worker: pipeline.Status{Now: now.UnixNano(), Joined: true},
-		Counts: map[pipeline.Partition]pipeline.Counts{}, Offsets: map[pipeline.Partition]int64{}, Windows: 3, Results: 3,
+		Worker: engine.Status{Now: now.UnixNano(), Joined: true},
+		Counts: map[stream.Partition]engine.Counts{}, Offsets: map[stream.Partition]int64{}, Windows: 3, Results: 3,
 	}
 	for i := range topics {
 		topic := fmt.Sprintf("dome-%03d", i)
-		s := pipeline.ShardStatus{
+		s := engine.ShardStatus{
 			Shard: topic + "-aggregated", Sink: topic + "-aggregated", Need: partitions, Owned: partitions,
-			SplitSince: pipeline.None, ClosedThrough: at - 1e9, CommittedThrough: at - 1e9, Watermark: at, ByClock: pipeline.None,
+			SplitSince: stream.None, ClosedThrough: at - 1e9, CommittedThrough: at - 1e9, Watermark: at, ByClock: stream.None,
 			Grace: 1e9, Idle: 10e9, BehindClock: 10e9,
 		}
 		for n := range partitions {
-			id := pipeline.Partition{Topic: topic, ID: int32(n)}
-			s.Partitions = append(s.Partitions, pipeline.PartitionStatus{
-				Partition: id, Committed: 100, Applied: 100, Largest: at, Watermark: at, Active: at, Stop: pipeline.None,
-				End: pipeline.End{Stable: 100, High: 100, Asked: at},
+			id := stream.Partition{Topic: topic, ID: int32(n)}
+			s.Partitions = append(s.Partitions, engine.PartitionStatus{
+				Partition: id, Committed: 100, Applied: 100, Largest: at, Watermark: at, Active: at, Stop: stream.None,
+				End: stream.End{Stable: 100, High: 100, Asked: at},
 			})
-			p.Counts[id], p.Offsets[id] = pipeline.Counts{Aggregated: 90, Late: 10}, 100
+			p.Counts[id], p.Offsets[id] = engine.Counts{Aggregated: 90, Late: 10}, 100
 		}
 		p.Worker.Shards = append(p.Worker.Shards, s)
 	}
@@ -287,11 +289,11 @@ func TestOverview(t *testing.T) {
 func TestTextStaysText(t *testing.T) {
 	const evil = `<script>alert(1)</script>"'>`
 	s := reading("p", 1, 1)
-	s.Losses = []status.Loss{{Records: 1, What: "records cannot be read", Advice: evil, Last: now, Example: pipeline.DeadLetter{Reason: evil + "\x1b[31m"}}}
+	s.Losses = []status.Loss{{Records: 1, What: "records cannot be read", Advice: evil, Last: now, Example: stream.DeadLetter{Reason: evil + "\x1b[31m"}}}
 	s.Problems = active(finding.Problem(finding.BadRecords, "%s", evil+"\x1b").In(evil+"\x1b").Do("`%s`", evil).Run(evil + "\x1b"))
 	s.WarnedWindows = []status.WindowsWithWarnings{{Sinks: []string{evil + "\x1b"}}}
 	s.Events = []status.Event{{Title: evil, Detail: evil + "\x1b"}}
-	s.Counts = map[pipeline.Partition]pipeline.Counts{{Topic: "dome-000"}: {Aggregated: 1, Bad: 1}}
+	s.Counts = map[stream.Partition]engine.Counts{{Topic: "dome-000"}: {Aggregated: 1, Bad: 1}}
 	all := windows("dome-000-aggregated", "dome-000", 3)
 	for i := range all {
 		all[i].Names[3], all[i].Units[3] = "mean_=cmd|' /C calc'!A0", evil

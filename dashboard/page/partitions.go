@@ -9,8 +9,9 @@ import (
 
 	"github.com/aggrun/aggrun/dashboard"
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
 
 // Parts are the partitions that this process has, the worst first.
@@ -38,8 +39,8 @@ const partRows = 10
 
 // placed is a partition with what it is sorted by.
 type placed struct {
-	*pipeline.PartitionStatus
-	shard *pipeline.ShardStatus
+	*engine.PartitionStatus
+	shard *engine.ShardStatus
 	state partState
 	rank  int // see ranking
 }
@@ -119,7 +120,7 @@ func (s *standing) topicPrefix() string {
 
 // rankOf narrows the rank of a topic to one of its partitions, so that the siblings of a stopped partition are not
 // said to have stopped as well.
-func (s *standing) rankOf(q *pipeline.PartitionStatus, ofTopic int) int {
+func (s *standing) rankOf(q *engine.PartitionStatus, ofTopic int) int {
 	receives := !q.Idle && s.Worker.Now-q.Active < int64(dashboard.BehindAfter)
 	for rank := ofTopic; rank < len(s.Problems); rank++ {
 		p := &s.Problems[rank]
@@ -132,7 +133,7 @@ func (s *standing) rankOf(q *pipeline.PartitionStatus, ofTopic int) int {
 	return len(s.Problems)
 }
 
-func (s *standing) stateOf(shard *pipeline.ShardStatus, q *pipeline.PartitionStatus, slowest bool, now time.Time) partState {
+func (s *standing) stateOf(shard *engine.ShardStatus, q *engine.PartitionStatus, slowest bool, now time.Time) partState {
 	late := s.behind(q.Watermark, now) > dashboard.BehindAfter
 	reads := s.lagOf(q) > 0 && late
 	switch {
@@ -174,7 +175,7 @@ func (s *standing) partOf(r placed, q url.Values, now time.Time) Part {
 	if len(s.Plan.Spec.GroupBy) == 0 {
 		p.Href = link(q, "series", idOf(results.Series{Sink: r.shard.Sink, Key: r.Topic}), "find", "")
 	}
-	if r.Committed != pipeline.None {
+	if r.Committed != stream.None {
 		p.Offset = dashboard.Digits(r.Committed)
 	}
 	return p

@@ -11,7 +11,7 @@ import (
 	"github.com/aggrun/aggrun/dashboard"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/problems"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -132,7 +132,7 @@ func (r ranking) ofTopic(topic string) int {
 }
 
 // ofSource returns the rank of a source topic, which is also affected by the problems of its sinks.
-func (r ranking) ofSource(shard *pipeline.ShardStatus, topic string) int {
+func (r ranking) ofSource(shard *engine.ShardStatus, topic string) int {
 	rank := min(r.ofTopic(topic), r.ofTopic(shard.Sink))
 	for i := range shard.Rollups {
 		rank = min(rank, r.ofTopic(shard.Rollups[i].Sink))

@@ -6,14 +6,15 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/dashboard"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
 // This file has what the page says of rollups. Each has its own series; the account is that of the first size.
 
 // withSink returns the rollup of a shard that writes a sink; else the shard.
-func withSink(shard *pipeline.ShardStatus, sink string) *pipeline.ShardStatus {
-	if i := slices.IndexFunc(shard.Rollups, func(r pipeline.ShardStatus) bool { return r.Sink == sink }); i >= 0 {
+func withSink(shard *engine.ShardStatus, sink string) *engine.ShardStatus {
+	if i := slices.IndexFunc(shard.Rollups, func(r engine.ShardStatus) bool { return r.Sink == sink }); i >= 0 {
 		rollup := shard.Rollups[i]
 		rollup.Replaying = shard.Replaying // no size writes until all have their open windows
 		return &rollup
@@ -22,7 +23,7 @@ func withSink(shard *pipeline.ShardStatus, sink string) *pipeline.ShardStatus {
 }
 
 // rollupsText completes the words about a pipeline's window.
-func rollupsText(p *pipeline.Plan) (text string) {
+func rollupsText(p *planner.Plan) (text string) {
 	for i, r := range p.Spec.Rollups {
 		if text += ", "; i == 0 {
 			text += "with rollups of "

@@ -5,20 +5,21 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // This file has what the page says about sessions, which have neither a size nor a next window.
 
-func (s *standing) nextSession(shard *pipeline.ShardStatus, now time.Time) *Next {
+func (s *standing) nextSession(shard *engine.ShardStatus, now time.Time) *Next {
 	n, waited, w := s.newNext(shard), waitedFor(shard), s.Plan.Spec.Window
 	switch {
 	case shard.Hold.Reason != "":
 		n.Text = "Sessions will be written " + whenResumed(shard)
 	case shard.Replaying:
 		n.Text = "Open sessions are being restored by reading their records again."
-	case shard.Due == pipeline.None:
+	case shard.Due == stream.None:
 		n.Text = "No session is open."
 	case len(waited) == 0:
 		n.Text = s.byClock(shard, "the next session", shard.Due)

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
 )
 
 // restartText says what a restart of a shard would do, if it has a snapshot.
-func (s *standing) restartText(shard *pipeline.ShardStatus, now time.Time) string {
+func (s *standing) restartText(shard *engine.ShardStatus, now time.Time) string {
 	var bytes, again int64
 	oldest := int64(math.MaxInt64)
 	for i := range shard.Partitions {

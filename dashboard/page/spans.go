@@ -6,29 +6,30 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
-	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
 
 // This file has what the page says about windows that another topic declares.
 
-func (s *standing) nextSpan(shard *pipeline.ShardStatus, now time.Time) *Next {
+func (s *standing) nextSpan(shard *engine.ShardStatus, now time.Time) *Next {
 	n, spans := s.newNext(shard), s.Plan.Spec.Window.Spans
 	switch {
 	case shard.Hold.Reason != "":
 		n.Text = "Spans will be written " + whenResumed(shard)
 	case shard.Replaying:
 		n.Text = "Open spans are being restored by reading their records again."
-	case s.Plan.Spec.Window.Empty && !slices.ContainsFunc(shard.Partitions, func(q pipeline.PartitionStatus) bool { return q.Largest != pipeline.None }):
+	case s.Plan.Spec.Window.Empty && !slices.ContainsFunc(shard.Partitions, func(q engine.PartitionStatus) bool { return q.Largest != stream.None }):
 		n.Text = "Spans without records are written once the source has had its first record."
 	case spans.Overlap:
 		n.Text = "A span of " + spans.Topic() + " is written " + dashboard.Span(spans.Wait) + " after its end, when all overlapping spans are known."
-	case shard.Due == pipeline.None:
+	case shard.Due == stream.None:
 		n.Text = "Records wait until " + spans.Topic() + " declares the next span."
 	default:
 		n.Text = "A span is written once every partition has passed its end time."
 	}
-	n.list(s, slices.DeleteFunc(waitedFor(shard), func(q *pipeline.PartitionStatus) bool { return q.Waits }), max(shard.Due, shard.ClosedThrough), now)
+	n.list(s, slices.DeleteFunc(waitedFor(shard), func(q *engine.PartitionStatus) bool { return q.Waits }), max(shard.Due, shard.ClosedThrough), now)
 	return n
 }
 

@@ -4,7 +4,8 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -14,10 +15,10 @@ type standing struct {
 	Spec
 	dashboard.Trend
 	dashboard.Verdict
-	slow      *pipeline.ShardStatus // the shard whose windows wait longest; nil: there is none
-	reading   time.Duration         // how far the newest event time is behind the clock; unknown: none was read
-	watermark time.Duration         // the same of the watermark
-	sum       pipeline.Counts
+	slow      *engine.ShardStatus // the shard whose windows wait longest; nil: there is none
+	reading   time.Duration       // how far the newest event time is behind the clock; unknown: none was read
+	watermark time.Duration       // the same of the watermark
+	sum       engine.Counts
 	tables    dashboard.Tables
 	delayed   bool // results are late, as opposed to incomplete or wrong
 }
@@ -43,7 +44,7 @@ func (p *Pages) standingOf(of *status.Pipeline, spec Spec, now time.Time) standi
 		return s
 	}
 	s.watermark = s.behind(s.slow.Watermark, now)
-	newest := int64(pipeline.None)
+	newest := int64(stream.None)
 	for i := range s.slow.Partitions {
 		newest = max(newest, s.slow.Partitions[i].Largest)
 	}
@@ -53,7 +54,7 @@ func (p *Pages) standingOf(of *status.Pipeline, spec Spec, now time.Time) standi
 
 // behind returns how far an event time is behind the clock. One that is ahead is not behind.
 func (s *standing) behind(ns int64, now time.Time) time.Duration {
-	if ns == pipeline.None {
+	if ns == stream.None {
 		return unknown
 	}
 	return max(0, time.Duration(s.Clock(now)-ns))

@@ -6,8 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
+	"github.com/aggrun/aggrun/pipeline/core/warned"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -42,13 +43,13 @@ func TestRevisionReplacesTheWarningsOfAResult(t *testing.T) {
 
 // warnedIn returns a pipeline in which the current window of each shard will carry bad-records.
 func warnedIn(name string, shards int) status.Pipeline {
-	const badRecords = pipeline.Warnings(1)
+	const badRecords = stream.Warnings(1)
 	p := reading(name, shards, 1)
 	for i := range p.Worker.Shards {
-		p.Worker.Shards[i].Warned = []pipeline.WarnedWindows{{Warning: badRecords, From: now.Add(-time.Second).UnixNano(), To: now.UnixNano()}}
+		p.Worker.Shards[i].Warned = []warned.Affected{{Warning: badRecords, From: now.Add(-time.Second).UnixNano(), To: now.UnixNano()}}
 	}
 	tomorrow := now.Add(24 * time.Hour)
-	upcoming := pipeline.WarnedWindows{Warning: badRecords, From: tomorrow.UnixNano(), To: tomorrow.Add(time.Minute).UnixNano(), Upcoming: true}
+	upcoming := warned.Affected{Warning: badRecords, From: tomorrow.UnixNano(), To: tomorrow.Add(time.Minute).UnixNano(), Upcoming: true}
 	p.Worker.Shards[0].Warned = append(p.Worker.Shards[0].Warned, upcoming)
 	return p
 }

@@ -6,7 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -42,7 +43,7 @@ func readingWithRollup() status.Pipeline {
 	shard := &s.Worker.Shards[0]
 	rollup := *shard
 	shard.Sink, rollup.Sink, rollup.Partitions = "out-15m", "out-1d", slices.Clone(shard.Partitions)
-	shard.Rollups = []pipeline.ShardStatus{rollup}
+	shard.Rollups = []engine.ShardStatus{rollup}
 	return s
 }
 
@@ -78,7 +79,7 @@ func TestWaitingForSpansIsNoAlarm(t *testing.T) {
 
 func TestSpansOfSourceWithoutRecords(t *testing.T) {
 	s := reading("p", 1, 1)
-	s.Worker.Shards[0].Partitions[0].Largest = pipeline.None
+	s.Worker.Shards[0].Partitions[0].Largest = stream.None
 	shows(t, serving(t, ofSpans, nil, s), "/", "text/plain", "once the source has had its first record")
 }
 
@@ -117,7 +118,7 @@ func TestAxisInZone(t *testing.T) {
 // A device has uploaded a day of readings, which has made 8 hours the usual delay.
 func TestIdleWindowSaysWhenItCloses(t *testing.T) {
 	const idle = 10 * time.Second
-	check := func(window string, change func(*pipeline.ShardStatus), texts ...string) {
+	check := func(window string, change func(*engine.ShardStatus), texts ...string) {
 		t.Helper()
 		s := reading("p", 1, 1)
 		shard := &s.Worker.Shards[0]
@@ -131,23 +132,23 @@ func TestIdleWindowSaysWhenItCloses(t *testing.T) {
 			shows(t, serving(t, text, nil, s), "/", accept, texts...)
 		}
 	}
-	later := func(shard *pipeline.ShardStatus) {
+	later := func(shard *engine.ShardStatus) {
 		shard.ClosedThrough += int64(20 * time.Minute)
 		shard.Due += int64(time.Hour)
 	}
 	const why = "Recent records have usually arrived 8 h after their event time"
-	check("1h", func(*pipeline.ShardStatus) {}, "the window will close by the wall clock in about 11 s.", why)
+	check("1h", func(*engine.ShardStatus) {}, "the window will close by the wall clock in about 11 s.", why)
 	check("1h", later, "in about 1 h.", why)
 	check("{session: 30m}", later, "the next session will close by the wall clock in about 1 h.", why)
 
 	// Without a delay, only the end of the window, grace and idle count.
-	check("1h", func(shard *pipeline.ShardStatus) {
+	check("1h", func(shard *engine.ShardStatus) {
 		shard.ClosedThrough = now.UnixNano()
 		shard.ByClock = now.Add(-idle).UnixNano()
 	}, "in about 1 h.", "!Recent records")
 
 	// The default idle overlaps with grace, and is no delay of the records.
-	check("1h", func(shard *pipeline.ShardStatus) {
+	check("1h", func(shard *engine.ShardStatus) {
 		shard.ClosedThrough = now.UnixNano()
 		shard.Grace = int64(30 * time.Second)
 		shard.BehindClock = int64(90 * time.Second)
@@ -155,6 +156,6 @@ func TestIdleWindowSaysWhenItCloses(t *testing.T) {
 	}, "in about 1 h 2 min.", "!Recent records")
 
 	// The verdict explains an import, and the engine names no time for a second stage.
-	check("1h", func(shard *pipeline.ShardStatus) { shard.HistoryDue = now.Add(time.Minute).UnixNano() }, "by the wall clock.", "!Recent records")
-	check("1h", func(shard *pipeline.ShardStatus) { shard.ByClock = pipeline.None }, "by the wall clock.", "!Recent records")
+	check("1h", func(shard *engine.ShardStatus) { shard.HistoryDue = now.Add(time.Minute).UnixNano() }, "by the wall clock.", "!Recent records")
+	check("1h", func(shard *engine.ShardStatus) { shard.ByClock = stream.None }, "by the wall clock.", "!Recent records")
 }

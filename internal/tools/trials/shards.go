@@ -11,7 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	aggrun "github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
 )
 
 // shard is what the broker knows of a source topic for a group.
@@ -60,7 +60,7 @@ func committed(commits kadm.OffsetResponses, topic string, id int32) (done, open
 	if !ok || o.At < 0 {
 		return 0, 0, nil
 	}
-	c, err := aggrun.DecodeCheckpoint(o.Metadata, o.At)
+	c, err := checkpoint.DecodeCheckpoint(o.Metadata, o.At)
 	if err != nil {
 		return 0, 0, fmt.Errorf("commit of %s/%d at %d: %w", topic, id, o.At, err)
 	}

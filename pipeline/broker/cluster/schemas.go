@@ -10,7 +10,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/inquiry"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/formats"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
@@ -32,7 +32,7 @@ func NewSchemas(plan *planner.Plan, source []*registry.Client, sink, keys *regis
 
 // Latest returns the newest schema of a subject in a source's registry, or nil if there is none. For a
 // source with a schema file it returns that.
-func (s *Schemas) Latest(ctx context.Context, source int, subject string) (*codec.Schema, error) {
+func (s *Schemas) Latest(ctx context.Context, source int, subject string) (*format.Schema, error) {
 	if s.source[source] == nil {
 		return formats.Load(s.plan.Spec.Sources[source])
 	}
@@ -40,7 +40,7 @@ func (s *Schemas) Latest(ctx context.Context, source int, subject string) (*code
 }
 
 // Versions returns the last versions of a subject in a source's registry, the oldest first.
-func (s *Schemas) Versions(ctx context.Context, source int, subject string) ([]*codec.Schema, error) {
+func (s *Schemas) Versions(ctx context.Context, source int, subject string) ([]*format.Schema, error) {
 	if s.source[source] == nil {
 		return nil, nil
 	}
@@ -48,7 +48,7 @@ func (s *Schemas) Versions(ctx context.Context, source int, subject string) ([]*
 }
 
 // ByID returns the schema of a topic's values with an id, or nil if the registry does not know it within patience.
-func (s *Schemas) ByID(ctx context.Context, source int, topic string, id registry.ID, patience time.Duration) (*codec.Schema, error) {
+func (s *Schemas) ByID(ctx context.Context, source int, topic string, id registry.ID, patience time.Duration) (*format.Schema, error) {
 	return s.source[source].AwaitID(ctx, topic+"-value", id, patience)
 }
 
@@ -74,12 +74,12 @@ func (s *Schemas) IDs(ctx context.Context, source int, topic string, of []*kgo.R
 }
 
 // OfSink returns the newest schema of a sink, or nil if there is none.
-func (s *Schemas) OfSink(ctx context.Context, sink string) (*codec.Schema, error) {
+func (s *Schemas) OfSink(ctx context.Context, sink string) (*format.Schema, error) {
 	return s.sink.Latest(inquiry.InPassing(ctx), sink+"-value")
 }
 
 // OfResult returns the schema of a result in a sink, or nil if the plan's registries do not know it.
-func (s *Schemas) OfResult(ctx context.Context, sink string, id int32) (*codec.Schema, error) {
+func (s *Schemas) OfResult(ctx context.Context, sink string, id int32) (*format.Schema, error) {
 	if s.sink == nil {
 		return nil, nil
 	}
@@ -87,7 +87,7 @@ func (s *Schemas) OfResult(ctx context.Context, sink string, id int32) (*codec.S
 }
 
 // Compatible returns a Stop if the sink's registry would refuse a schema as incompatible.
-func (s *Schemas) Compatible(ctx context.Context, sink string, schema *codec.Schema) error {
+func (s *Schemas) Compatible(ctx context.Context, sink string, schema *format.Schema) error {
 	return s.sink.Compatible(ctx, sink+"-value", schema)
 }
 

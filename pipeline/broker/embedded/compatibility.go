@@ -9,7 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr"
 
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 )
 
 // level is what a compatibility level requires of a new version.
@@ -38,7 +39,7 @@ func (r *registry) level(subject string) (level, error) {
 }
 
 // compare returns the reasons why a schema cannot be the subject's next version.
-func (r *registry) compare(subject string, schema *codec.Schema) ([]string, error) {
+func (r *registry) compare(subject string, schema *format.Schema) ([]string, error) {
 	l, err := r.level(subject)
 	if err != nil {
 		return nil, err
@@ -71,7 +72,7 @@ func (r *registry) compare(subject string, schema *codec.Schema) ([]string, erro
 	return reasons, nil
 }
 
-func (r *registry) compareWith(l level, schema *codec.Schema, stored sr.SubjectSchema) (reasons []string, err error) {
+func (r *registry) compareWith(l level, schema *format.Schema, stored sr.SubjectSchema) (reasons []string, err error) {
 	if schema == nil || stored.Type != sr.TypeAvro { // only Avro is compared
 		return nil, nil
 	}
@@ -79,22 +80,22 @@ func (r *registry) compareWith(l level, schema *codec.Schema, stored sr.SubjectS
 	if err != nil {
 		return nil, err
 	}
-	earlier, err := codec.ParseSchema(stored.Schema.Schema, texts...)
+	earlier, err := avro.ParseSchema(stored.Schema.Schema, texts...)
 	if err != nil {
 		return nil, err
 	}
 	add := func(what string, err error) {
-		var differences codec.Differences
+		var differences avro.Differences
 		errors.As(err, &differences)
 		for _, d := range differences {
 			reasons = append(reasons, fmt.Sprintf("%s version %d: %s", what, stored.Version, d))
 		}
 	}
 	if l.backward {
-		add("not BACKWARD compatible with", codec.Compatible(schema, earlier))
+		add("not BACKWARD compatible with", avro.Compatible(schema, earlier))
 	}
 	if l.forward {
-		add("not FORWARD compatible with", codec.Compatible(earlier, schema))
+		add("not FORWARD compatible with", avro.Compatible(earlier, schema))
 	}
 	return reasons, nil
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 )
 
 // registry adds the checks of a real registry to srfake, which stores schemas and
@@ -175,7 +176,7 @@ func (r *registry) reasons(req *http.Request) ([]string, error) {
 
 // parse reads the schema of a request, and the schemas that it refers to. It returns nil for
 // one that is not Avro.
-func (r *registry) parse(body json.RawMessage) (*codec.Schema, error) {
+func (r *registry) parse(body json.RawMessage) (*format.Schema, error) {
 	var s sr.Schema
 	if err := json.Unmarshal(body, &s); err != nil {
 		return nil, invalid(err)
@@ -187,7 +188,7 @@ func (r *registry) parse(body json.RawMessage) (*codec.Schema, error) {
 	if err != nil {
 		return nil, err
 	}
-	parsed, err := codec.ParseSchema(s.Schema, texts...)
+	parsed, err := avro.ParseSchema(s.Schema, texts...)
 	if err != nil {
 		return nil, invalid(err)
 	}

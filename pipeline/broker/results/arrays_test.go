@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 )
 
 func TestArraysInAvroResults(t *testing.T) {
-	schema, err := codec.ParseSchema(`{"type":"record","name":"r","fields":[{"name":"time","type":"double"},
+	schema, err := avro.ParseSchema(`{"type":"record","name":"r","fields":[{"name":"time","type":"double"},
 		{"name":"window_size","type":"double"},{"name":"count","type":"int"},{"name":"mean_w_each","type":{"type":"array","items":"double"}}]}`)
 	if err != nil {
 		t.Fatal(err)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format/plainjson"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/spec"
@@ -25,9 +25,9 @@ type decoder struct {
 	framings map[string]*records.Framing // by topic
 	keys     map[string]*records.Keys    // by topic
 	registry *registry.Client            // nil: there is none, and only records without a schema id can be read
-	layouts  map[*codec.Schema]*layout
-	file     *codec.Schema // of all records, which have no schema id; nil if no spec names one
-	declared spec.Format   // the format that a spec gives the records, or ""
+	layouts  map[*format.Schema]*layout
+	file     *format.Schema // of all records, which have no schema id; nil if no spec names one
+	declared spec.Format    // the format that a spec gives the records, or ""
 
 	noSchema      map[schemaKey]error // why an id has no usable schema
 	noSchemaSince time.Time           // when noSchema was last emptied
@@ -57,7 +57,7 @@ type place struct {
 const nested = -1
 
 func newDecoder(r *registry.Client) *decoder {
-	return &decoder{registry: r, layouts: map[*codec.Schema]*layout{}, framings: map[string]*records.Framing{}, keys: map[string]*records.Keys{}}
+	return &decoder{registry: r, layouts: map[*format.Schema]*layout{}, framings: map[string]*records.Framing{}, keys: map[string]*records.Keys{}}
 }
 
 func (d *decoder) framing(topic string) *records.Framing {
@@ -143,7 +143,7 @@ func HasWarnings(r *kgo.Record) bool {
 }
 
 // fill gives a record the fields of a body.
-func (d *decoder) fill(out Record, schema *codec.Schema, body []byte) (Record, error) {
+func (d *decoder) fill(out Record, schema *format.Schema, body []byte) (Record, error) {
 	t, err := d.layout(schema)
 	if err != nil {
 		return out, err
@@ -190,7 +190,7 @@ func letter(out Record, value []byte, reason string, from stream.Partition, offs
 }
 
 // layout returns what decodes the records of a schema.
-func (d *decoder) layout(s *codec.Schema) (t *layout, err error) {
+func (d *decoder) layout(s *format.Schema) (t *layout, err error) {
 	if t := d.layouts[s]; t != nil {
 		return t, nil
 	}
@@ -259,7 +259,7 @@ func (t *layout) values() []any {
 
 // plainRecord reads a record that is plain JSON.
 func plainRecord(out Record, value []byte) (Record, error) {
-	text, err := codec.PlainBody(value)
+	text, err := plainjson.Body(value)
 	if err != nil {
 		return out, &UnreadableError{Err: err}
 	}
@@ -267,7 +267,7 @@ func plainRecord(out Record, value []byte) (Record, error) {
 		return out, unreadablef("the value has no schema id, and is not JSON, line protocol, OTLP or text (it begins with "+
 			"%+.20q). If its schema is in a file, use -f to pass a spec that names that file", value)
 	}
-	text = codec.StrictJSON(text)
+	text = plainjson.Strict(text)
 	out.Names, out.Values, err = members(text)
 	if err != nil {
 		return out, invalidJSON(text, err)

@@ -4,13 +4,13 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // Groups of plain JSON can be numbers or texts, so their field is a union of both.
 func TestGroupOfSeveralTypes(t *testing.T) {
-	schema, err := codec.ParseSchema(`{"type":"record","name":"r","fields":[{"name":"g","type":["null","long","string"]}]}`)
+	schema, err := avro.ParseSchema(`{"type":"record","name":"r","fields":[{"name":"g","type":["null","long","string"]}]}`)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/aggrun/aggrun/functions"
-	"github.com/aggrun/aggrun/internal/traits"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -56,7 +55,7 @@ func (r *Record) Measures(p *spec.Pipeline) (all []Measure) {
 // keepsUnit reports whether the plot of a field can take its unit from an operation.
 func keepsUnit(operation string) bool {
 	f, _ := functions.Lookup(operation)
-	return traits.Of(f).Result == traits.Level
+	return f.Traits.Result == functions.Level
 }
 
 // lines are the operations that make the best line, the best one first. This is an order of preference and not a trait,

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -50,7 +50,7 @@ type schemaKey struct {
 }
 
 // findSchema returns the schema that a record of a topic names.
-func (d *decoder) findSchema(ctx context.Context, topic string, id registry.ID) (*codec.Schema, error) {
+func (d *decoder) findSchema(ctx context.Context, topic string, id registry.ID) (*format.Schema, error) {
 	if d.registry == nil {
 		return nil, &UnreadableError{Err: errNoRegistry, NoSchema: true}
 	}

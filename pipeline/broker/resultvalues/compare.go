@@ -16,7 +16,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -119,8 +118,8 @@ func operationOf(plan *planner.Plan, name string) (index int, isArray bool) {
 // HaveSameBytes reports whether two results are spelled alike, and so need not be decoded to be compared. Each comes with
 // the decoder that knows its registry.
 func HaveSameBytes(ctx context.Context, a *kgo.Record, ofA *Decoder, b *kgo.Record, ofB *Decoder) bool {
-	idOfA, bodyOfA, errOfA := codec.Header(a.Value)
-	idOfB, bodyOfB, errOfB := codec.Header(b.Value)
+	idOfA, bodyOfA, errOfA := format.Header(a.Value)
+	idOfB, bodyOfB, errOfB := format.Header(b.Value)
 	if errOfA != nil || errOfB != nil { // They are not both in Avro.
 		return bytes.Equal(a.Value, b.Value)
 	}

@@ -19,7 +19,6 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/pipeline/format/scan"
@@ -52,7 +51,7 @@ type schemaKey struct {
 }
 
 type avroSchema struct {
-	*codec.Schema
+	*format.Schema
 	fields []format.FieldInfo
 	layout string // the result of layoutOf
 }
@@ -64,7 +63,7 @@ func NewDecoder(r *registry.Client) *Decoder {
 
 // Each calls add for each field of a result, in order. Names and values may share the memory of the record.
 func (d *Decoder) Each(ctx context.Context, r *kgo.Record, add func(name []byte, v Value)) error {
-	if id, body, notAvro := codec.Header(r.Value); notAvro == nil {
+	if id, body, notAvro := format.Header(r.Value); notAvro == nil {
 		return d.readAvro(ctx, r.Topic, id, body, add)
 	}
 	text, _ := records.PlainResult(r)

@@ -7,11 +7,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 )
 
 func TestArraysInAvroHaveTheNullsOfJSON(t *testing.T) {
-	schema, err := codec.ParseSchema(`{"type": "record", "name": "R", "fields": [
+	schema, err := avro.ParseSchema(`{"type": "record", "name": "R", "fields": [
 		{"name": "mean_wave_each", "type": {"type": "array", "items": "double"}},
 		{"name": "list", "type": ["null", {"type": "array", "items": "string"}]}]}`)
 	if err != nil {
@@ -24,7 +25,7 @@ func TestArraysInAvroHaveTheNullsOfJSON(t *testing.T) {
 		`[null]`:                     {math.NaN()},
 		`[1.5,null,"+Inf","-Inf",0]`: {1.5, math.NaN(), math.Inf(1), math.Inf(-1), 0},
 	} {
-		value := codec.AppendHeader(nil, 1)
+		value := format.AppendHeader(nil, 1)
 		for _, element := range elements {
 			value = binary.AppendVarint(value, 1) // Each element is a block of its own.
 			value = binary.LittleEndian.AppendUint64(value, math.Float64bits(element))

@@ -11,7 +11,7 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 )
 
@@ -35,7 +35,7 @@ func NewHasher(plan *planner.Plan, r *registry.Client) *Hasher {
 // Hash returns a hash of the fields of a result, or 0 if the record cannot be decoded. The format, the order of the fields,
 // blank fields and the status in an updates topic make no difference. The hash is valid only within this process.
 func (h *Hasher) Hash(ctx context.Context, r *kgo.Record) uint64 {
-	id, _, notAvro := codec.Header(r.Value)
+	id, _, notAvro := format.Header(r.Value)
 	if notAvro == nil && h.noSchema[id] {
 		return 0
 	}

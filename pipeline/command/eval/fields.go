@@ -6,7 +6,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format/plainjson"
 	"github.com/aggrun/aggrun/pipeline/startup/localrun"
 )
 
@@ -51,7 +51,7 @@ func (r *run) cutArrays(s *localrun.Stage) []finding.Finding {
 	}
 	var leaves []stream.Leaf
 	for _, line := range r.firstLines {
-		leaves = append(leaves, codec.JSONLeaves(line, within)...)
+		leaves = append(leaves, plainjson.Leaves(line, within)...)
 	}
 	cuts := plan.CutArrays(source, r.Topic, schema, leaves)
 	if len(cuts) == 0 {

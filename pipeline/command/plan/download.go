@@ -14,8 +14,8 @@ import (
 	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/format"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
 	"github.com/aggrun/aggrun/pipeline/format/formats"
+	"github.com/aggrun/aggrun/pipeline/format/plainjson"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/pipeline/startup/preflight"
 	"github.com/aggrun/aggrun/spec"
@@ -85,7 +85,7 @@ func schemaFile(ctx context.Context, from Inspector, plan *planner.Plan, a *pref
 	case len(types) > 0:
 		return withText(f, types, latest)
 	case latest != nil: // the spec may not fit it
-		return withText(f, []*codec.Schema{latest}, latest)
+		return withText(f, []*format.Schema{latest}, latest)
 	case a.Err != nil:
 		f.Problem = a.Err.Error()
 	}
@@ -97,11 +97,11 @@ func hasSchemaID(value []byte) bool {
 	return err == nil
 }
 
-func isNotAvro(s *codec.Schema) bool { return formats.OfSchema(s).Extension != avroFile }
+func isNotAvro(s *format.Schema) bool { return formats.OfSchema(s).Extension != avroFile }
 
 // withText completes the file of some types of records. One that is not Avro holds the latest schema as it is
 // registered, if these types and no others are read from it again.
-func withText(f planapi.SchemaFile, types []*codec.Schema, latest *codec.Schema) (_ planapi.SchemaFile, err error) {
+func withText(f planapi.SchemaFile, types []*format.Schema, latest *format.Schema) (_ planapi.SchemaFile, err error) {
 	if !slices.ContainsFunc(types, isNotAvro) {
 		f.Text, err = avroText(types)
 		return f, err
@@ -117,7 +117,7 @@ func withText(f planapi.SchemaFile, types []*codec.Schema, latest *codec.Schema)
 		want = append(want, s.Root().Name)
 	}
 	switch f.Name, f.Replaces = f.Topic+of.Extension, f.Topic+avroFile; {
-	case slices.ContainsFunc(types, func(s *codec.Schema) bool { return formats.OfSchema(s).Title != of.Title }):
+	case slices.ContainsFunc(types, func(s *format.Schema) bool { return formats.OfSchema(s).Title != of.Title }):
 		f.Problem = "its schemas have several formats, so its fields cannot be checked offline"
 	case err != nil:
 		f.Problem = fmt.Sprintf("its schema (%s) refers to other files. Copy it to %s with the type of the records at "+
@@ -132,7 +132,7 @@ func withText(f planapi.SchemaFile, types []*codec.Schema, latest *codec.Schema)
 }
 
 // avroText returns one schema, or a list in which each comes after those that it refers to.
-func avroText(types []*codec.Schema) ([]byte, error) {
+func avroText(types []*format.Schema) ([]byte, error) {
 	var texts []string
 	for _, schema := range types {
 		texts = append(append(texts, schema.References()...), schema.Text())
@@ -157,7 +157,7 @@ func examplesOf(values [][]byte) []byte {
 	for _, value := range values {
 		for _, object := range objectsIn(value) {
 			var record map[string]any
-			if json.Unmarshal(codec.StrictJSON(object), &record) == nil && record != nil {
+			if json.Unmarshal(plainjson.Strict(object), &record) == nil && record != nil {
 				line, _ := json.Marshal(blank(record)) // it was JSON
 				lines = append(lines, string(line)+"\n")
 			}
@@ -187,7 +187,7 @@ func blank(value any) any {
 		if _, err := strconv.ParseFloat(v, 64); err == nil {
 			return "0"
 		}
-		if _, err := codec.TimeOfText([]byte(v)); err == nil {
+		if _, err := format.TimeOfText([]byte(v)); err == nil {
 			return "2026-01-01T00:00:00Z"
 		}
 		return "text"

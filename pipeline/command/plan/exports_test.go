@@ -12,7 +12,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/export/postgres"
 	"github.com/aggrun/aggrun/pipeline/export/table"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 )
@@ -109,11 +110,11 @@ func planOfWideTables(t *testing.T, topics, fields int, o planapi.Options) []fin
 		for k := range fields {
 			all = append(all, fmt.Sprintf(`{"name": "%c_%d", "type": "double"}`, 'a'+i, k))
 		}
-		schema, err := codec.ParseSchema(`{"type": "record", "name": "R", "fields": [` + strings.Join(all, ",") + `]}`)
+		schema, err := avro.ParseSchema(`{"type": "record", "name": "R", "fields": [` + strings.Join(all, ",") + `]}`)
 		if err != nil {
 			t.Fatal(err)
 		}
-		described = append(described, preflight.Described{Name: fmt.Sprint("t", i), Schemas: []*codec.Schema{schema}})
+		described = append(described, preflight.Described{Name: fmt.Sprint("t", i), Schemas: []*format.Schema{schema}})
 		v.topics = append(v.topics, &topic{name: described[i].Name, types: described[i].Schemas})
 	}
 	checked, err := preflight.CheckOffline(t.Context(), plan, described)

@@ -14,7 +14,8 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
+	"github.com/aggrun/aggrun/pipeline/format/plainjson"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/spec"
@@ -27,9 +28,9 @@ import (
 // lastResult is the newest result of a pipeline in a sink.
 type lastResult struct {
 	format spec.Format
-	schema *codec.Schema // of Avro; nil if it is not known
-	names  []string      // of its fields after time, window_size and count; nil if they are not known
-	size   time.Duration // 0 if it is not known
+	schema *format.Schema // of Avro; nil if it is not known
+	names  []string       // of its fields after time, window_size and count; nil if they are not known
+	size   time.Duration  // 0 if it is not known
 	key    []byte
 
 	time spec.SinkTime // the sink.time under which it was written; never empty
@@ -89,7 +90,7 @@ func neverWritten(tail *cluster.Tail) bool {
 }
 
 func (w *online) decodeResult(ctx context.Context, v *version, r *kgo.Record) (*lastResult, error) {
-	id, body, err := codec.Header(r.Value)
+	id, body, err := format.Header(r.Value)
 	if err != nil {
 		return plainResult(r), nil //nolint:nilerr // a value without a schema id has no schema
 	}
@@ -115,7 +116,7 @@ func (w *online) decodeResult(ctx context.Context, v *version, r *kgo.Record) (*
 func plainResult(r *kgo.Record) *lastResult {
 	var names []string
 	text, format := records.PlainResult(r)
-	for _, l := range codec.JSONLeaves(text, "") {
+	for _, l := range plainjson.Leaves(text, "") {
 		names = append(names, l.Steps[0].Key) // a group value may be an object
 	}
 	var value any

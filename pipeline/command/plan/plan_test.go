@@ -11,7 +11,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/format/formats"
 	"github.com/aggrun/aggrun/pipeline/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
@@ -55,14 +55,14 @@ func TestMisspelled(t *testing.T) {
 
 func TestSchemaFilesKeepTypesAndReferences(t *testing.T) {
 	const point = `{"type": "record", "name": "a.Point", "fields": [{"name": "x", "type": "double"}]}`
-	parse := func(name, typ string, references ...string) *codec.Schema {
-		s, err := codec.ParseSchema(fmt.Sprintf(`{"type": "record", "name": %q, "fields": [{"name": "v", "type": %q}]}`, name, typ), references...)
+	parse := func(name, typ string, references ...string) *format.Schema {
+		s, err := avro.ParseSchema(fmt.Sprintf(`{"type": "record", "name": %q, "fields": [{"name": "v", "type": %q}]}`, name, typ), references...)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return s
 	}
-	text, err := avroText([]*codec.Schema{parse("Plain", "int"), parse("Moved", "a.Point", point), parse("Stopped", "a.Point", point)})
+	text, err := avroText([]*format.Schema{parse("Plain", "int"), parse("Moved", "a.Point", point), parse("Stopped", "a.Point", point)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +84,7 @@ func TestSchemaFilesOfOtherFormats(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		file, err := withText(planapi.SchemaFile{Topic: "a"}, []*codec.Schema{schema}, nil)
+		file, err := withText(planapi.SchemaFile{Topic: "a"}, []*format.Schema{schema}, nil)
 		if got := file.Name + ": " + string(file.Text) + file.Problem; err != nil || !strings.HasPrefix(got, want) {
 			t.Errorf("got %s, %v; want %s", got, err, want)
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 )
 
@@ -194,7 +194,7 @@ func (c *change) checkSchema(sink string, old, next stream.Output) {
 	if !c.base.Spec.Sink.NeedsRegistry() || !c.next.Spec.Sink.NeedsRegistry() || c.has(finding.SinkIncompatible) {
 		return
 	}
-	registered, err := codec.SinkSchema(sink, c.base.SizeOf(sink).Spec.Sink, old)
+	registered, err := avro.SinkSchema(sink, c.base.SizeOf(sink).Spec.Sink, old)
 	if err != nil {
 		return
 	}
@@ -202,7 +202,7 @@ func (c *change) checkSchema(sink string, old, next stream.Output) {
 	if err != nil {
 		return // names that are only mentioned can clash
 	}
-	if differences, ok := errors.AsType[codec.Differences](codec.Compatible(derived, registered)); ok {
+	if differences, ok := errors.AsType[avro.Differences](avro.Compatible(derived, registered)); ok {
 		c.report(finding.New(finding.SinkIncompatible, "The new schema of %s is incompatible with that of the base, "+
 			"so the registry would refuse it: %s. Write to another sink.topic.",
 			sink, differences[0]).On(sink), c.causeOfIncompatible(old, next))

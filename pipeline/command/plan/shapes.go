@@ -4,7 +4,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
 	"github.com/aggrun/aggrun/pipeline/format/formats"
 	"github.com/aggrun/aggrun/pipeline/format/plainjson"
 	"github.com/aggrun/aggrun/spec"
@@ -40,7 +39,7 @@ func oneOfEachShape(source spec.Source, tail *cluster.Tail) (values [][]byte) {
 func numbersIn(values [][]byte, source spec.Source, e stream.Elementwise) (paths []string) {
 	for _, value := range values {
 		for _, object := range objectsIn(value) {
-			for _, l := range codec.JSONLeaves(object, source.Within) {
+			for _, l := range plainjson.Leaves(object, source.Within) {
 				isNumber := l.IsPlain(source.Booleans)
 				switch array, isElement := planner.FlatArray(l); {
 				case isNumber && e == stream.NoElements && !l.InArray():
@@ -55,8 +54,8 @@ func numbersIn(values [][]byte, source spec.Source, e stream.Elementwise) (paths
 }
 
 func objectsIn(value []byte) [][]byte {
-	body, _ := codec.PlainBody(value) // after an error it is empty
-	if objects, ok := codec.Objects(body); ok {
+	body, _ := plainjson.Body(value) // after an error it is empty
+	if objects, ok := plainjson.Objects(body); ok {
 		return objects
 	}
 	return [][]byte{body}

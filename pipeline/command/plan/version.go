@@ -13,7 +13,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stages"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/startup/localrun"
 	"github.com/aggrun/aggrun/pipeline/startup/openwindows"
 	"github.com/aggrun/aggrun/pipeline/startup/preflight"
@@ -52,8 +52,8 @@ type topic struct {
 	pattern bool
 	refused bool // startup would not read it
 
-	types  []*codec.Schema // of Avro, with the source's names
-	values [][]byte        // of plain JSON: some records
+	types  []*format.Schema // of Avro, with the source's names
+	values [][]byte         // of plain JSON: some records
 
 	mirrored   mirroring
 	partitions int

@@ -15,7 +15,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 )
 
@@ -141,7 +141,7 @@ func (c *contents) add(kind Kind, r *kgo.Record) {
 	if c.key == "" {
 		c.key = string(r.Key)
 	}
-	if id, _, err := codec.Header(r.Value); err == nil {
+	if id, _, err := format.Header(r.Value); err == nil {
 		c.schemas[id] = true
 	}
 	if end, isResult := records.WindowEnd(r, cluster.WriterOf(r)); isResult {

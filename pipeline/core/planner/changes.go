@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/traits"
+	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/core/expression"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
@@ -51,9 +51,9 @@ func (p *Plan) addingFunctions() []string {
 	var sums, counts []string
 	for _, name := range sortedSet(all) {
 		switch t := TraitsOf(name); {
-		case t.Repeats == traits.Added && t.Result == traits.Whole:
+		case t.Repeats == functions.Added && t.Result == functions.Whole:
 			counts = append(counts, name)
-		case t.Repeats == traits.Added:
+		case t.Repeats == functions.Added:
 			sums = append(sums, name)
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/traits"
+	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/core/expression"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -29,9 +29,9 @@ const lastingValues = "count, or an aggregate that is a single call of count, co
 
 // orderings has the trend that the left side of a comparison needs, and whether equal sides make it false.
 var orderings = map[string]struct {
-	needs  traits.Trend
+	needs  functions.Trend
 	strict bool
-}{">": {traits.Rises, true}, ">=": {traits.Rises, false}, "<": {traits.Falls, true}, "<=": {traits.Falls, false}}
+}{">": {functions.Rises, true}, ">=": {functions.Rises, false}, "<": {functions.Falls, true}, "<=": {functions.Falls, false}}
 
 // Lasting is a lasting condition or a part of one, with all negations moved to its leaves.
 type Lasting struct {
@@ -173,7 +173,7 @@ func (c *lastingChecker) comparison(part expression.Part, negated bool) *thresho
 	moves, _ := c.trendOf(value)
 	verb := "rise"
 	form := name + " > LIMIT"
-	if moves == traits.Falls {
+	if moves == functions.Falls {
 		verb = "fall"
 		form = name + " < LIMIT"
 	}
@@ -205,17 +205,17 @@ func (c *lastingChecker) comparison(part expression.Part, negated bool) *thresho
 
 // trendOf returns the direction in which the value of a name moves. If it has none, obstacle gives the reason and says
 // what to use instead.
-func (c *lastingChecker) trendOf(part expression.Part) (moves traits.Trend, obstacle string) {
+func (c *lastingChecker) trendOf(part expression.Part) (moves functions.Trend, obstacle string) {
 	name, _ := part.Name()
 	read, _ := c.findInResult(name)
 	switch read.Part {
 	case PartCount:
-		return traits.Rises, ""
+		return functions.Rises, ""
 	case PartWindowSize:
 		return 0, "In a partial result, window_size is only the time that has passed so far. Use a constant instead"
 	case PartOperation:
 		operation := c.Operations[read.Index].Name
-		if TraitsOf(operation).Trend == traits.Varies {
+		if TraitsOf(operation).Trend == functions.Varies {
 			return 0, fmt.Sprintf("Here, %s can both rise and fall. Use %s", name, lastingValues)
 		}
 		return 0, fmt.Sprintf("Here, %s comes from operations, whose values min_sample_size can replace while there are "+
@@ -226,7 +226,7 @@ func (c *lastingChecker) trendOf(part expression.Part) (moves traits.Trend, obst
 	switch {
 	case function == "":
 		return 0, fmt.Sprintf("Here, %s is a formula, which may both rise and fall. Use %s", name, lastingValues)
-	case TraitsOf(function).Trend != traits.Varies:
+	case TraitsOf(function).Trend != functions.Varies:
 		return TraitsOf(function).Trend, ""
 	case function == "sum":
 		return 0, fmt.Sprintf("Here, %s is a sum, which a negative value such as a refund can lower. Use %s", name, lastingValues)

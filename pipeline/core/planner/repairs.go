@@ -5,7 +5,6 @@ import (
 
 	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/internal/specfields"
-	"github.com/aggrun/aggrun/internal/traits"
 )
 
 // UnsafeToRepair names the settings and the functions of a plan that are not known to be safe in a backfill which nobody has
@@ -19,7 +18,7 @@ func (p *Plan) UnsafeToRepair() []string {
 	}
 	names := specfields.UnsafeToRepair(p.Spec)
 	for _, fn := range used {
-		if traits.Of(fn).Repair != traits.Safe && !slices.Contains(names, fn.Name) {
+		if fn.Traits.Repair != functions.Safe && !slices.Contains(names, fn.Name) {
 			names = append(names, fn.Name)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/functions"
-	"github.com/aggrun/aggrun/internal/traits"
 )
 
 func TestUnsafeToRepair(t *testing.T) {
@@ -33,8 +32,8 @@ func TestAFunctionWithoutADecisionIsUnsafe(t *testing.T) {
 
 func TestOnlyCountersAndGaugesAreUnsafe(t *testing.T) {
 	for _, fn := range functions.All() {
-		if isSafe := traits.Of(fn).Repair == traits.Safe; isSafe == fn.Kind.Carried() {
-			t.Errorf("%s is safe: %t. Decide for traits.Safe in its entry if its result depends only on the rows of its window", fn.Name, isSafe)
+		if isSafe := fn.Traits.Repair == functions.Safe; isSafe == fn.Kind.Carried() {
+			t.Errorf("%s is safe: %t. Decide for Safe in its entry if its result depends only on the rows of its window", fn.Name, isSafe)
 		}
 	}
 }

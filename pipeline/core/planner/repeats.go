@@ -3,7 +3,7 @@ package planner
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/traits"
+	"github.com/aggrun/aggrun/functions"
 )
 
 // This file tells whether a plan can read a topic that has several versions of each record.
@@ -16,7 +16,7 @@ func (p *Plan) CountingFunctions() []string {
 			names = append(names, c.name)
 		}
 	}
-	names = slices.DeleteFunc(names, func(name string) bool { return TraitsOf(name).Repeats == traits.Ignored })
+	names = slices.DeleteFunc(names, func(name string) bool { return TraitsOf(name).Repeats == functions.Ignored })
 	slices.Sort(names)
 	return slices.Compact(names)
 }

@@ -10,13 +10,14 @@ import (
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // known is a writer schema as the start of a run knows it.
-type known struct{ *codec.Schema }
+type known struct{ *format.Schema }
 
 func (k known) Describe(path string, form stream.Form) (typ string, fits, ok bool) {
 	info, ok, err := k.Field(path)
@@ -36,7 +37,7 @@ func (k known) Known() (paths []string) {
 // schemaOf makes a schema of fields: the name, a colon, and the type.
 func schemaOf(t *testing.T, fields ...string) known {
 	t.Helper()
-	s, err := codec.ParseSchema(`{"type":"record","name":"R","fields":[` + fieldsOf(fields) + `]}`)
+	s, err := avro.ParseSchema(`{"type":"record","name":"R","fields":[` + fieldsOf(fields) + `]}`)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -385,8 +386,8 @@ func TestSelectionOfManyTopics(t *testing.T) {
 // A name of the spec finds a field that has it as an alias in the writer's own schema, unless the
 // spec has the field's own name too. Other fields stay as they are.
 func TestRenamedFields(t *testing.T) {
-	parse := func(text string) *codec.Schema {
-		s, err := codec.ParseSchema(`{"type":"record","name":"R","fields":[{"name":"id","type":"int"},` + text + `]}`)
+	parse := func(text string) *format.Schema {
+		s, err := avro.ParseSchema(`{"type":"record","name":"R","fields":[{"name":"id","type":"int"},` + text + `]}`)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -419,7 +420,7 @@ func TestRenamedFields(t *testing.T) {
 	} {
 		names := testkit.Compiled(t, func(p *spec.Pipeline) { c.change(&p.Sources[0]) }).Names(0)
 		for _, writer := range []struct {
-			schema *codec.Schema
+			schema *format.Schema
 			want   string
 		}{{before, c.before}, {after, c.after}} {
 			if got := means(t, writer.schema.Called(names), c.change); got != writer.want {

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/functions"
-	"github.com/aggrun/aggrun/internal/traits"
 )
 
 func TestCountingFunctions(t *testing.T) {
@@ -27,7 +26,7 @@ func TestCountingFunctions(t *testing.T) {
 func TestAdviceNamesTheRightFunctions(t *testing.T) {
 	_, lasting, _ := strings.Cut(lastingValues, "call of ")
 	for list, belongs := range map[string]func(functions.Function) bool{
-		lasting:          func(fn functions.Function) bool { return traits.Of(fn).Trend != traits.Varies },
+		lasting:          func(fn functions.Function) bool { return fn.Traits.Trend != functions.Varies },
 		seriesFunctions:  func(fn functions.Function) bool { return fn.Kind.Carried() },
 		counterFunctions: func(fn functions.Function) bool { return fn.Kind == functions.Counter },
 	} {

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/functions"
-	"github.com/aggrun/aggrun/internal/traits"
 	"github.com/aggrun/aggrun/pipeline/core/expression"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -50,9 +49,9 @@ func (a aggregate) SoleFunction() string {
 }
 
 // TraitsOf returns the traits of an aggregate function. For any other name they are zero, which promises nothing.
-func TraitsOf(function string) traits.Traits {
+func TraitsOf(function string) functions.Traits {
 	fn, _ := functions.Lookup(function)
-	return traits.Of(fn)
+	return fn.Traits
 }
 
 // PartsOf returns an expression and all expressions inside it, each before its operands.

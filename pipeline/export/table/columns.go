@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/traits"
+	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/pipeline/core/expression"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
@@ -228,7 +228,7 @@ func typeOfGroup(g stream.GroupField) string {
 }
 
 func typeOfFunction(name string) string {
-	if planner.TraitsOf(name).Result == traits.Whole {
+	if planner.TraitsOf(name).Result == functions.Whole {
 		return Bigint
 	}
 	return Double

@@ -18,7 +18,6 @@ import (
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
 	"github.com/aggrun/aggrun/pipeline/format/formats"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
@@ -155,7 +154,7 @@ func written(t *testing.T, schema sr.Schema, data string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	value, err := writers[0].Append(codec.AppendHeader(nil, 1), []byte(data))
+	value, err := writers[0].Append(format.AppendHeader(nil, 1), []byte(data))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -198,7 +197,7 @@ func avroW(typ string) sr.Schema {
 
 // An array of doubles may be written in several blocks.
 func TestAvroArraysInBlocks(t *testing.T) {
-	value := appendDouble(append(codec.AppendHeader(nil, 1), 2), 1)
+	value := appendDouble(append(format.AppendHeader(nil, 1), 2), 1)
 	value = append(appendDouble(appendDouble(append(value, 3, 32), 2), 3), 0) // A negative count is followed by a size.
 	s := newChanging(t, `fields: "*[:]"`, avroW(doubles)).serde
 	if got := operated(t, s, string(value)); got != "w_each[1 2 3]" {
@@ -208,8 +207,8 @@ func TestAvroArraysInBlocks(t *testing.T) {
 
 // A schema that has a number in place of a listed array is refused, whether or not the worker has met the array before.
 func TestListedArraysRefuseNumbers(t *testing.T) {
-	number := string(appendDouble(codec.AppendHeader(nil, 1), 5))
-	array := string(append(appendDouble(append(codec.AppendHeader(nil, 2), 2), 1), 0))
+	number := string(appendDouble(format.AppendHeader(nil, 1), 5))
+	array := string(append(appendDouble(append(format.AppendHeader(nil, 2), 2), 1), 0))
 	for fields, want := range map[string]string{`"w[:]"`: "w is of type double, not an array", `["*", "*[:]"]`: "w=5"} {
 		s := newChanging(t, "fields: "+fields, avroW(`"double"`), avroW(doubles)).serde
 		before := operated(t, s, number)

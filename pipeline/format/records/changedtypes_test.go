@@ -15,7 +15,8 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -220,8 +221,8 @@ func TestAdviceSaysWhatElseItExcludes(t *testing.T) {
 		elements = "the statistics of x[0], x[1]"
 		others   = "the source's other topics"
 	)
-	parse := func(typ string) *codec.Schema {
-		schema, err := codec.ParseSchema(`{"type": "record", "name": "R", "fields": [{"name": "x", "type": ` + typ + `}]}`)
+	parse := func(typ string) *format.Schema {
+		schema, err := avro.ParseSchema(`{"type": "record", "name": "R", "fields": [{"name": "x", "type": ` + typ + `}]}`)
 		if err != nil {
 			t.Fatal(err)
 		}

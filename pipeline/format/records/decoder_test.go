@@ -13,7 +13,7 @@ import (
 
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -107,7 +107,7 @@ func TestSchemaThatOneDecoderGets(t *testing.T) {
 	}
 	s := New(testkit.Parsed(t, "pipelines: {p: {source: t, window: 1s, operations: [sum]}}"), []*registry.Client{source}, nil, log)
 	decode := func(rows int) {
-		p, r := &Buffer{}, &kgo.Record{Topic: "t", Timestamp: time.UnixMilli(1e12), Value: append(codec.AppendHeader(nil, 5), 2)}
+		p, r := &Buffer{}, &kgo.Record{Topic: "t", Timestamp: time.UnixMilli(1e12), Value: append(format.AppendHeader(nil, 5), 2)}
 		p.Reserve(1)
 		if err := s.NewDecoder().Decode(t.Context(), stream.Partition{Topic: "t"}, []*kgo.Record{r}, p); err != nil || len(p.Batches[0].Offsets) != rows {
 			t.Errorf("want %d rows; bad records: %v, error: %v", rows, p.Batches[0].Bad, err)

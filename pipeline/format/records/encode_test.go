@@ -17,7 +17,7 @@ import (
 
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/spec"
@@ -49,7 +49,7 @@ pipelines:
     operations: [sum]
 `), []*registry.Client{nil}, client, log)
 	for topic, fields := range map[string]int{"src-a": 1, "src-b": 3} {
-		schema, err := codec.ExampleSchema(topic, fields)
+		schema, err := avro.ExampleSchema(topic, fields)
 		if err != nil {
 			t.Fatal(err)
 		}

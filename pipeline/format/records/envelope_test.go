@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -49,8 +49,8 @@ func TestFatesOfRecords(t *testing.T) {
 		"tombstone of Kafka Connect":  {`within: payload.after`, "", `{"schema":null,"payload":null}`, "left out"},
 		"more than an object in text": {`within: data`, "", `{"data":"{\"x\":1},\"y\":{}"}`, "no object at data"},
 		"number of the bad object":    {`within: d`, "", `[{"d":null},{"d":{"x":1}},{"d":{"x":"a"}}]`, "object 3 of"},
-		"too many objects":            {``, "", strings.Repeat("{}\n", codec.MaxObjects+1), "more than 10000 objects"},
-		"too many elements":           {``, "", "[" + strings.Repeat("{},", 2*codec.MaxObjects) + "{}]", "more than 10000 objects"},
+		"too many objects":            {``, "", strings.Repeat("{}\n", format.MaxRows+1), "more than 10000 objects"},
+		"too many elements":           {``, "", "[" + strings.Repeat("{},", 2*format.MaxRows) + "{}]", "more than 10000 objects"},
 		"array after a schema id":     {``, "", "\x00\x00\x00\x00\x07" + `[{"x":1},{"x":2}]`, "[100 100]"},
 		"schema id of 8 bytes":        {``, "", "\x00\x00\x00\x00\x00\x00\x00\x00\x07" + `{"x":1}`, "[100]"},
 		"a byte 0 at the end":         {``, "", `{"x":"+Inf"}` + "\x00", "[100]"},

@@ -14,7 +14,7 @@ import (
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format/plainjson"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/spec"
@@ -221,7 +221,7 @@ func TestEachNumberIsAggregatedOrNamed(t *testing.T) {
 		record, glob := randomObject(r, 2), []string{"", "**", "*.*", "a.**", "**.a", "c*"}[i%6]
 		w := watch(t, func(p *spec.Pipeline) { p.Sources[0].Fields = strings.Fields(glob) })
 		b, _ := w.decode(record)
-		c, leaves := w.serde.plan.NewCoverage(0), codec.JSONLeaves([]byte(record), "")
+		c, leaves := w.serde.plan.NewCoverage(0), plainjson.Leaves([]byte(record), "")
 		c.Add(leaves, nil)
 		var named []string
 		for _, o := range c.News() {

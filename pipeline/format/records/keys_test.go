@@ -9,7 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -46,7 +46,7 @@ func keyRegistry(t *testing.T) *registry.Client {
 	return client
 }
 
-func withID(id int32, body string) string { return string(codec.AppendHeader(nil, id)) + body }
+func withID(id int32, body string) string { return string(format.AppendHeader(nil, id)) + body }
 
 // groupOf returns the group of a record of plain JSON, or why it has none. The record is decoded twice,
 // since keys are remembered.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 )
 
 // This file reads the first fields of a result. It needs no registry.
@@ -22,7 +22,7 @@ type ResultHead struct {
 
 // HeadOf returns the first fields of a result, or zeros. It does not decode the rest.
 func HeadOf(r *kgo.Record) ResultHead {
-	_, body, err := codec.Header(r.Value)
+	_, body, err := format.Header(r.Value)
 	if err != nil {
 		text, _ := PlainResult(r)
 		return ResultHead{

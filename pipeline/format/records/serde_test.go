@@ -13,10 +13,11 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/tools/testsize"
+	"github.com/aggrun/aggrun/pipeline/format"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -65,9 +66,9 @@ func newKnowing(t testing.TB, source string) *Serde {
 	return s
 }
 
-func parsed(t testing.TB, fields string) *codec.Schema {
+func parsed(t testing.TB, fields string) *format.Schema {
 	t.Helper()
-	schema, err := codec.ParseSchema(`{"type":"record","name":"r","fields":[` + fields + `]}`)
+	schema, err := avro.ParseSchema(`{"type":"record","name":"r","fields":[` + fields + `]}`)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,7 +109,7 @@ func random(rng *rand.Rand, offset int64, timed bool) (*kgo.Record, row) {
 		want.key = string(stream.AppendKeyText(nil, string(r.Key)))
 	}
 	x, y := rng.Float64(), float64(float32(rng.Float64()))
-	body := codec.AppendHeader(nil, want.schema)
+	body := format.AppendHeader(nil, want.schema)
 	if timed {
 		at -= rng.Int64N(5000)
 		want.time = at * 1e6
@@ -253,7 +254,7 @@ func BenchmarkDecodeChunks(b *testing.B) {
 	for i := range 10 {
 		fields += fmt.Sprintf(`,{"name":"value%d","type":"double"}`, i)
 	}
-	body := codec.AppendDoubles(nil, 1, make([]float64, 10)...)
+	body := avro.AppendDoubles(nil, 1, make([]float64, 10)...)
 	plan := testkit.Parsed(b, `
 pipelines:
   p:

@@ -9,7 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/internal/inquiry"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 )
 
 // This file waits for schemas that a registry does not know yet. Registries may have several nodes. A
@@ -18,11 +18,11 @@ import (
 
 // AwaitID does the same as Find. But it asks for a schema that the registry does not know again and
 // again, for as long as most, before it returns nil.
-func (r *Client) AwaitID(ctx context.Context, subject string, id ID, most time.Duration) (*codec.Schema, error) {
+func (r *Client) AwaitID(ctx context.Context, subject string, id ID, most time.Duration) (*format.Schema, error) {
 	if delegate := inquiry.DelegateOf(ctx); delegate != nil && r.learnt(nameOf(subject, id)) == nil {
 		question := inquiry.Lookup{Registry: r.Name, Subject: subject, ID: id}
 		answer, err := delegate(question, func(ctx context.Context) (any, error) { return r.AwaitID(ctx, subject, id, most) })
-		schema, _ := answer.(*codec.Schema)
+		schema, _ := answer.(*format.Schema)
 		return schema, err
 	}
 	began, most := time.Now(), r.patience.left(most)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/internal/inquiry"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 )
 
 // contexts is a registry like Confluent's. Each context numbers its schemas from 1. A subject
@@ -75,7 +75,7 @@ func twoContexts(t *testing.T, path string) (*Client, *contexts) {
 	return r, c
 }
 
-func fieldOf(t *testing.T, schema *codec.Schema, err error) string {
+func fieldOf(t *testing.T, schema *format.Schema, err error) string {
 	t.Helper()
 	if err != nil || schema == nil {
 		t.Fatal(schema, err)
@@ -117,7 +117,7 @@ func TestURLOfContext(t *testing.T) {
 		if got := fieldOf(t, latest, err); got != want {
 			t.Errorf("%s: the latest schema has %s, want %s", path, got, want)
 		}
-		r.known = map[named]*codec.Schema{}
+		r.known = map[named]*format.Schema{}
 		schema, err := r.ByID(ctx, "both-value", 1)
 		if got := fieldOf(t, schema, err); got != want {
 			t.Errorf("%s: id 1 has %s, want %s", path, got, want)

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/twmb/franz-go/pkg/sr"
 )
 
@@ -59,7 +59,7 @@ func (id ID) String() string {
 }
 
 // Find is ByID for an id of any kind. A registry without that kind does not know the id.
-func (r *Client) Find(ctx context.Context, subject string, id ID) (*codec.Schema, error) {
+func (r *Client) Find(ctx context.Context, subject string, id ID) (*format.Schema, error) {
 	schema, err := r.findWhole(ctx, subject, id)
 	if schema == nil || id.message == "" {
 		return schema, err
@@ -70,11 +70,11 @@ func (r *Client) Find(ctx context.Context, subject string, id ID) (*codec.Schema
 	return schema, nil
 }
 
-func (r *Client) findWhole(ctx context.Context, subject string, id ID) (*codec.Schema, error) {
+func (r *Client) findWhole(ctx context.Context, subject string, id ID) (*format.Schema, error) {
 	if id.Number >= 0 {
 		return r.ByID(ctx, subject, id.Number)
 	}
-	return r.cached(ctx, nameOf(subject, id), func() (*codec.Schema, error) { return r.byOtherID(ctx, id) })
+	return r.cached(ctx, nameOf(subject, id), func() (*format.Schema, error) { return r.byOtherID(ctx, id) })
 }
 
 // nameOf returns the name under which the schema of an id is cached.
@@ -86,7 +86,7 @@ func nameOf(subject string, id ID) named {
 }
 
 // fetch asks for a schema by get, and parses it. After any 404 it returns nil.
-func (r *Client) fetch(ctx context.Context, get func() (sr.Schema, error), follow follower) (schema *codec.Schema, err error) {
+func (r *Client) fetch(ctx context.Context, get func() (sr.Schema, error), follow follower) (schema *format.Schema, err error) {
 	err = r.ask(ctx, func() error {
 		s, err := get()
 		if hasStatus(err, http.StatusNotFound) {
@@ -106,7 +106,7 @@ func hasStatus(err error, statuses ...int) bool {
 }
 
 // byOtherID asks for a GUID or a global id.
-func (r *Client) byOtherID(ctx context.Context, id ID) (*codec.Schema, error) {
+func (r *Client) byOtherID(ctx context.Context, id ID) (*format.Schema, error) {
 	if own := (apicurio{r}); !id.isGUID() {
 		return r.fetch(ctx, func() (sr.Schema, error) { return own.byGlobalID(ctx, ^id.Number) }, own.follow)
 	}

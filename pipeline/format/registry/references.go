@@ -7,7 +7,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/inquiry"
 	"github.com/aggrun/aggrun/pipeline/format"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
 	"github.com/aggrun/aggrun/pipeline/format/formats"
 	"github.com/twmb/franz-go/pkg/sr"
 )
@@ -33,7 +32,7 @@ func (r *Client) follow(ctx context.Context, ref sr.SchemaReference) (sr.Schema,
 }
 
 // parse reads a schema and the schemas that it refers to.
-func parse(ctx context.Context, s sr.Schema, follow follower) (*codec.Schema, error) {
+func parse(ctx context.Context, s sr.Schema, follow follower) (*format.Schema, error) {
 	f, ok := formats.Registered(s.Type.String())
 	if !ok {
 		return nil, &SchemaError{fmt.Errorf("the schema is of type %s, which is not supported", s.Type)}
@@ -82,8 +81,8 @@ func (n *needed) add(ctx context.Context, refs []sr.SchemaReference) error {
 		if err != nil {
 			return err
 		}
-		if n.size += len(s.Schema); n.size > codec.MaxSchema {
-			return &SchemaError{fmt.Errorf("the referenced schemas have more than %d bytes in total", codec.MaxSchema)}
+		if n.size += len(s.Schema); n.size > format.MaxSchema {
+			return &SchemaError{fmt.Errorf("the referenced schemas have more than %d bytes in total", format.MaxSchema)}
 		}
 		if err := n.add(ctx, s.References); err != nil {
 			return err

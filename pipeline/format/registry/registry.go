@@ -27,7 +27,7 @@ import (
 	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/twmb/franz-go/pkg/sr"
 )
@@ -43,7 +43,7 @@ type Client struct {
 	inProcess bool // see Over
 
 	mu    sync.Mutex
-	known map[named]*codec.Schema // none ever changes
+	known map[named]*format.Schema // none ever changes
 
 	numbers sync.Map // the version numbers, by named, of the schemas that were the latest of their subjects
 
@@ -70,7 +70,7 @@ func New(access *connect.Registry, log *slog.Logger) (*Client, error) {
 	if err != nil {
 		return nil, stream.Stopf("%s registry %s: %v", access.Name, access.URL, err)
 	}
-	return &Client{Name: access.Name, access: access, client: client, log: log, known: map[named]*codec.Schema{}}, nil
+	return &Client{Name: access.Name, access: access, client: client, log: log, known: map[named]*format.Schema{}}, nil
 }
 
 // Status returns the name of the registry, and whether it answers.
@@ -85,8 +85,8 @@ type named struct {
 
 // ByID returns the writer schema of records whose subject is given, or nil if the registry does
 // not know the id.
-func (r *Client) ByID(ctx context.Context, subject string, id int32) (*codec.Schema, error) {
-	return r.cached(ctx, named{subject, id}, func() (schema *codec.Schema, err error) {
+func (r *Client) ByID(ctx context.Context, subject string, id int32) (*format.Schema, error) {
+	return r.cached(ctx, named{subject, id}, func() (schema *format.Schema, err error) {
 		err = r.ask(ctx, func() error {
 			s, err := r.byID(ctx, subject, id)
 			if isNotFound(err) {
@@ -103,7 +103,7 @@ func (r *Client) ByID(ctx context.Context, subject string, id int32) (*codec.Sch
 }
 
 // cached returns the schema of an id, and calls fetch if it is not known yet.
-func (r *Client) cached(ctx context.Context, id named, fetch func() (*codec.Schema, error)) (*codec.Schema, error) {
+func (r *Client) cached(ctx context.Context, id named, fetch func() (*format.Schema, error)) (*format.Schema, error) {
 	if inquiry.IsRecheck(ctx) {
 		return fetch()
 	}
@@ -133,7 +133,7 @@ func (r *Client) byID(ctx context.Context, subject string, id int32) (sr.Schema,
 }
 
 // Latest returns the newest schema of a subject, or nil if there is none.
-func (r *Client) Latest(ctx context.Context, subject string) (*codec.Schema, error) {
+func (r *Client) Latest(ctx context.Context, subject string) (*format.Schema, error) {
 	latest, err := r.version(ctx, subject, latestVersion)
 	if latest.hasOwnID && !inquiry.IsInPassing(ctx) {
 		r.learn(named{subject, latest.id}, latest.schema)
@@ -159,14 +159,14 @@ func (r *Client) Reach(ctx context.Context) error {
 }
 
 // learnt returns a schema that learn has remembered, or nil.
-func (r *Client) learnt(id named) *codec.Schema {
+func (r *Client) learnt(id named) *format.Schema {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.known[id]
 }
 
 // learn remembers a schema.
-func (r *Client) learn(id named, schema *codec.Schema) {
+func (r *Client) learn(id named, schema *format.Schema) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.known[id] = schema
@@ -174,7 +174,7 @@ func (r *Client) learn(id named, schema *codec.Schema) {
 
 // Register registers the schema of a sink topic, once the registry says that it is
 // compatible with what is there already. It returns the schema's id.
-func (r *Client) Register(ctx context.Context, subject string, derived *codec.Schema) (id int32, err error) {
+func (r *Client) Register(ctx context.Context, subject string, derived *format.Schema) (id int32, err error) {
 	latest := r.knownLatest(ctx, subject)
 	if latest.hasOwnID && format.SameText(latest.schema.Text(), derived.Text()) && r.isConfirmed(ctx, subject, latest) {
 		return latest.id, nil
@@ -204,7 +204,7 @@ func (r *Client) Register(ctx context.Context, subject string, derived *codec.Sc
 }
 
 // Compatible returns a Stop if Register would refuse a schema as incompatible. It registers nothing.
-func (r *Client) Compatible(ctx context.Context, subject string, derived *codec.Schema) error {
+func (r *Client) Compatible(ctx context.Context, subject string, derived *format.Schema) error {
 	return r.ask(ctx, func() error { return r.compatible(ctx, subject, derived) })
 }
 
@@ -215,7 +215,7 @@ type compatibility struct {
 	schema   [sha256.Size]byte
 }
 
-func (r *Client) compatible(ctx context.Context, subject string, derived *codec.Schema) error {
+func (r *Client) compatible(ctx context.Context, subject string, derived *format.Schema) error {
 	question := compatibility{r, subject, sha256.Sum256([]byte(derived.Text()))}
 	check, err := inquiry.Once(ctx, question, func(ctx context.Context) (sr.CheckCompatibilityResult, error) {
 		return r.client.CheckCompatibility(ctx, subject, latestVersion, sr.Schema{Schema: derived.Text()})
@@ -234,7 +234,7 @@ func (r *Client) compatible(ctx context.Context, subject string, derived *codec.
 
 // differences says why a schema cannot follow the latest of its subject. Not every
 // registry gives reasons, so they are found here.
-func (r *Client) differences(ctx context.Context, subject string, derived *codec.Schema) string {
+func (r *Client) differences(ctx context.Context, subject string, derived *format.Schema) string {
 	s, err := r.client.SchemaByVersion(ctx, subject, latestVersion)
 	if err != nil {
 		return err.Error()
@@ -243,10 +243,10 @@ func (r *Client) differences(ctx context.Context, subject string, derived *codec
 	if err != nil {
 		return err.Error()
 	}
-	if err := codec.Compatible(derived, latest); err != nil {
+	if err := avro.Compatible(derived, latest); err != nil {
 		return err.Error()
 	}
-	if err := codec.Compatible(latest, derived); err != nil {
+	if err := avro.Compatible(latest, derived); err != nil {
 		return "programs that read with the registered schema could not read the new results: " + err.Error()
 	}
 	return "the registry gives no reason, so the cause is probably an earlier version or another rule of the registry"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/inquiry"
 	"github.com/aggrun/aggrun/internal/retry"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 )
 
 // mostVersions limits the versions of a subject that are read: each is a request.
@@ -29,7 +29,7 @@ type (
 
 // stored is a version of a subject. It is zero if there is no such version.
 type stored struct {
-	schema *codec.Schema
+	schema *format.Schema
 	id     int32
 	number int
 	// hasOwnID says that id stands for schema in the context of the client (contexts.go).
@@ -65,10 +65,10 @@ func (r *Client) knownLatest(ctx context.Context, subject string) stored {
 
 // Versions returns the last versions of a subject, the oldest first. It leaves out those that cannot
 // be used.
-func (r *Client) Versions(ctx context.Context, subject string) (schemas []*codec.Schema, err error) {
+func (r *Client) Versions(ctx context.Context, subject string) (schemas []*format.Schema, err error) {
 	latest := r.knownLatest(ctx, subject)
 	if latest.number == 1 {
-		return []*codec.Schema{latest.schema}, nil
+		return []*format.Schema{latest.schema}, nil
 	}
 	numbers, err := r.versionNumbers(ctx, subject)
 	for _, n := range numbers[max(0, len(numbers)-mostVersions):] {
@@ -106,7 +106,7 @@ const mostEarlier = 10
 //
 // Unlike other methods, Earlier does not retry, and a failure does not count as an outage. With an error, it returns
 // the versions that it has found so far.
-func (r *Client) Earlier(ctx context.Context, subject string, id ID, schema *codec.Schema) (earlier []*codec.Schema, err error) {
+func (r *Client) Earlier(ctx context.Context, subject string, id ID, schema *format.Schema) (earlier []*format.Schema, err error) {
 	own, isKnown := r.numbers.Load(named{subject, id.Number})
 	if own == 1 {
 		return nil, nil

@@ -15,7 +15,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/core/windows/spans"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/spec"
@@ -100,7 +100,7 @@ func timedBatches(b *testing.B, p spec.Pipeline) func() float64 {
 			id := random.Int64N(millionRows)
 			r.Offset += BatchRecords
 			r.Timestamp = now.Add(time.Duration(r.Offset/10) * time.Millisecond)
-			r.Value = codec.AppendDoubles(r.Value[:0], schemaID, random.Float64(), 1, 2, 3, 4, 5, 6, 7, 8, 9)
+			r.Value = avro.AppendDoubles(r.Value[:0], schemaID, random.Float64(), 1, 2, 3, 4, 5, 6, 7, 8, 9)
 			r.Value = binary.AppendVarint(r.Value, id)
 			r.Value = fmt.Appendf(r.Value, "\x1ameter-%07d\x0esite-%02d", id, id%100) // Each string follows its length.
 		}

@@ -16,7 +16,6 @@ import (
 
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/format"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
 	"github.com/aggrun/aggrun/pipeline/format/formats"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
@@ -239,7 +238,7 @@ func (f wireFormat) encode(t *testing.T, schemas *Registry, measurements []measu
 	var header []byte
 	if f.schema != "" {
 		id, _ := schemas.Register(f.schemaType, f.schema, nil)
-		header = slices.Clip(codec.AppendHeader(nil, id))
+		header = slices.Clip(format.AppendHeader(nil, id))
 		registered, _ := formats.Registered(f.schemaType)
 		writers, err := registered.Writers(format.Writing{Schema: []byte(f.schema), Registered: true})
 		if err != nil {

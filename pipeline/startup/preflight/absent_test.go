@@ -10,7 +10,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/twmb/franz-go/pkg/sr"
@@ -127,7 +127,7 @@ func TestFieldsThatNewestSchemasLack(t *testing.T) {
 		"both names":           {"net_amount ?? amount", "", []string{sale, record("Sale", "net_amount")}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			last := brokersInMemory{record: string(codec.AppendHeader(nil, int32(len(c.versions)))) + "\x02"}
+			last := brokersInMemory{record: string(format.AppendHeader(nil, int32(len(c.versions)))) + "\x02"}
 			checkWarnings(t, "", "aggregates: {n: 'sum("+c.argument+")'}", last, c.want, c.versions...)
 		})
 	}

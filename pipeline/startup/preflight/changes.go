@@ -8,8 +8,9 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/formats"
+	"github.com/aggrun/aggrun/pipeline/format/plainjson"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -70,7 +71,7 @@ func valueAt(value any, path string) any {
 // valueOf returns a record as plain data, or nil.
 func (c *check) valueOf(ctx context.Context, a *Topic, r *kgo.Record) (value any) {
 	if c.isPlain(a) {
-		_ = json.Unmarshal(codec.StrictJSON(formats.AsJSON(*c.source(a), r.Value)), &value)
+		_ = json.Unmarshal(plainjson.Strict(formats.AsJSON(*c.source(a), r.Value)), &value)
 		return value
 	}
 	if schema, body := c.schemaOf(ctx, a, r); schema != nil {
@@ -80,7 +81,7 @@ func (c *check) valueOf(ctx context.Context, a *Topic, r *kgo.Record) (value any
 }
 
 // schemaOf returns the schema of a record's body, or nil.
-func (c *check) schemaOf(ctx context.Context, a *Topic, r *kgo.Record) (*codec.Schema, []byte) {
+func (c *check) schemaOf(ctx context.Context, a *Topic, r *kgo.Record) (*format.Schema, []byte) {
 	if !c.source(a).NeedsRegistry() {
 		schema, _ := formats.Load(*c.source(a))
 		return schema, r.Value

@@ -7,7 +7,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 )
 
 // This file warns of fields that a newer schema has added with a default. Consumers that read with that
@@ -21,7 +21,7 @@ func (c *check) warnOfDefaults(ctx context.Context, all Topics) {
 		if c.isPlain(a) {
 			continue
 		}
-		values := versions{newest: a.Schemas, older: func() []*codec.Schema { return olderValues(ctx, c, a) }}
+		values := versions{newest: a.Schemas, older: func() []*format.Schema { return olderValues(ctx, c, a) }}
 		keys := keyVersions(ctx, c, a)
 		err := c.plan.CheckDefaults(a.Source, func(path string) (string, bool) {
 			if inKey, ok := strings.CutPrefix(path, stream.InKey); ok {
@@ -41,8 +41,8 @@ func (c *check) warnOfDefaults(ctx context.Context, all Topics) {
 // versions are the schemas of a topic's values or keys. Each older one is a request, so they are asked
 // for only if there is a default.
 type versions struct {
-	newest []*codec.Schema
-	older  func() []*codec.Schema
+	newest []*format.Schema
+	older  func() []*format.Schema
 }
 
 // fallback returns what readers with a newest schema see at a path that an older one lacks.
@@ -52,7 +52,7 @@ func (v *versions) fallback(path string) (expression string, ok bool) {
 			continue
 		}
 		older := v.older()
-		v.older = func() []*codec.Schema { return older }
+		v.older = func() []*format.Schema { return older }
 		for _, old := range older {
 			if expression, ok = newer.Fallback(old, path); ok && sameType(newer, old) {
 				return expression, true
@@ -63,14 +63,14 @@ func (v *versions) fallback(path string) (expression string, ok bool) {
 }
 
 // sameType reports whether two schemas are versions of one record, and not two types of a topic.
-func sameType(newer, older *codec.Schema) bool {
+func sameType(newer, older *format.Schema) bool {
 	short := func(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
 	names := older.Names()
 	return len(names) == 0 || slices.ContainsFunc(newer.Names(), func(name string) bool { return short(name) == short(names[0]) })
 }
 
 // olderValues returns the versions of a topic's subject, and the types of its last records.
-func olderValues(ctx context.Context, c *check, a *Topic) []*codec.Schema {
+func olderValues(ctx context.Context, c *check, a *Topic) []*format.Schema {
 	listed, _ := c.schemas.Versions(ctx, a.Source, a.Name+"-value")
 	c.readTails(ctx, Topics{a})
 	ids, _ := c.schemas.IDs(ctx, a.Source, a.Name, a.Last())
@@ -87,7 +87,7 @@ func keyVersions(ctx context.Context, c *check, a *Topic) (v versions) {
 	if latest, _ := c.schemas.Latest(ctx, a.Source, a.Name+"-key"); latest != nil {
 		v.newest = append(v.newest, latest)
 	}
-	v.older = func() []*codec.Schema {
+	v.older = func() []*format.Schema {
 		listed, _ := c.schemas.Versions(ctx, a.Source, a.Name+"-key")
 		return listed
 	}

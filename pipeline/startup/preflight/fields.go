@@ -9,7 +9,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 )
 
 // This file compares a spec with topics that may hold several record types. Whether a pipeline starts
@@ -170,7 +170,7 @@ func spelling(err error) string {
 }
 
 // described is a writer schema as the planner asks about it.
-type described struct{ *codec.Schema }
+type described struct{ *format.Schema }
 
 // Describe implements planner.Schema. A name that is only an alias is no error, even if it does
 // not count because the spec has the field's own name too: older records may have it.

@@ -8,7 +8,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -23,7 +23,7 @@ import (
 
 // usedSchema is a schema together with the last record of a partition that uses it.
 type usedSchema struct {
-	*codec.Schema
+	*format.Schema
 	name string      // for messages, such as "schema 17"
 	last *kgo.Record // nil if the topic has no records
 	body []byte      // what follows the schema id in last
@@ -59,8 +59,8 @@ func (c *check) changedTypes(ctx context.Context, a *Topic) (found []finding.Fin
 	}
 	versions, _ := c.schemas.Versions(ctx, a.Source, a.Name+"-value")
 	for _, now := range current {
-		var earlier, others []*codec.Schema
-		if i := slices.IndexFunc(versions, func(v *codec.Schema) bool { return v.Text() == now.Text() }); i >= 0 {
+		var earlier, others []*format.Schema
+		if i := slices.IndexFunc(versions, func(v *format.Schema) bool { return v.Text() == now.Text() }); i >= 0 {
 			earlier = versions[:i]
 		} else {
 			others = slices.Clone(versions)
@@ -85,7 +85,7 @@ func (s usedSchema) hasNonNumbers() bool {
 // usedSchemas returns the schemas of the sampled records of each partition, beginning with its newest record.
 func (c *check) usedSchemas(ctx context.Context, a *Topic) (used []usedSchema) {
 	framing := c.schemas.Framing(a.Source, a.Name)
-	byID := map[registry.ID]*codec.Schema{}
+	byID := map[registry.ID]*format.Schema{}
 	for _, r := range slices.Backward(a.Tail.Records) {
 		id, body, err := framing.Split(ctx, r.Value, r.Headers)
 		if err != nil {
@@ -128,7 +128,7 @@ func currentSchemas(used []usedSchema) (current []usedSchema) {
 
 // lostNumbers returns a finding for each field that a glob selects in another schema, and that is not a number now.
 // The registry has the earlier schemas as earlier versions, whereas the order of the others is unknown.
-func (c *check) lostNumbers(a *Topic, now usedSchema, earlier, others []*codec.Schema) (found []finding.Finding) {
+func (c *check) lostNumbers(a *Topic, now usedSchema, earlier, others []*format.Schema) (found []finding.Finding) {
 	current, err := unwrapped(c, a.Source, now.Schema)
 	if err != nil {
 		return nil

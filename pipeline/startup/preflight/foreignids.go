@@ -8,7 +8,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -82,13 +82,13 @@ func findForeignID(ctx context.Context, c *check, a *Topic, last []*kgo.Record, 
 	ctx, cancel := context.WithTimeout(ctx, c.Limits.Registry)
 	defer cancel()
 	ids, _ := c.schemas.IDs(ctx, a.Source, a.Name, last)
-	var versions []*codec.Schema
+	var versions []*format.Schema
 	for _, id := range ids {
 		if _, again := checked.LoadOrStore(id, true); again {
 			continue
 		}
 		schema, _ := c.schemas.ByID(ctx, a.Source, a.Name, id, 0)
-		isIt := func(version *codec.Schema) bool { return sameVersion(id, schema, version) }
+		isIt := func(version *format.Schema) bool { return sameVersion(id, schema, version) }
 		if schema == nil || isIt(a.registered) { // the worker reports an unknown id
 			continue
 		}
@@ -109,13 +109,13 @@ func findForeignID(ctx context.Context, c *check, a *Topic, last []*kgo.Record, 
 
 // sameVersion compares texts, since a schema can have ids of several kinds. For a global id, Apicurio rewrites the
 // text of an Avro schema that has references, so the name of the record has to do.
-func sameVersion(id registry.ID, schema, version *codec.Schema) bool {
+func sameVersion(id registry.ID, schema, version *format.Schema) bool {
 	rewritten := id.Number < 0 && len(version.References()) > 0 && len(schema.References()) == 0
 	return version.Text() == schema.Text() || rewritten && slices.Equal(version.Names(), schema.Names())
 }
 
 // recordName returns the full name of the type that records with an id have, or "".
-func recordName(ctx context.Context, c *check, a *Topic, last []*kgo.Record, id registry.ID, schema *codec.Schema) string {
+func recordName(ctx context.Context, c *check, a *Topic, last []*kgo.Record, id registry.ID, schema *format.Schema) string {
 	if schema.HasMessages() {
 		schema = messagesOf(ctx, c, a, last, id, schema)[0]
 	}

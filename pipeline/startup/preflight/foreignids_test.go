@@ -5,7 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -13,7 +14,7 @@ import (
 // twoVersions is a registry whose records all have the first version of their subject.
 type twoVersions struct {
 	Schemas
-	all    []*codec.Schema
+	all    []*format.Schema
 	listed int
 }
 
@@ -21,11 +22,11 @@ func (*twoVersions) IDs(context.Context, int, string, []*kgo.Record) ([]registry
 	return []registry.ID{{Number: 1}}, nil
 }
 
-func (r *twoVersions) ByID(context.Context, int, string, registry.ID, time.Duration) (*codec.Schema, error) {
+func (r *twoVersions) ByID(context.Context, int, string, registry.ID, time.Duration) (*format.Schema, error) {
 	return r.all[0], nil
 }
 
-func (r *twoVersions) Versions(context.Context, int, string) ([]*codec.Schema, error) {
+func (r *twoVersions) Versions(context.Context, int, string) ([]*format.Schema, error) {
 	r.listed++
 	return r.all, nil
 }
@@ -34,7 +35,7 @@ func (r *twoVersions) Versions(context.Context, int, string) ([]*codec.Schema, e
 func TestVersionsAreListedOnceForAllPartitions(t *testing.T) {
 	schemas := &twoVersions{}
 	for values := range 2 {
-		version, err := codec.ExampleSchema("t", 1+values)
+		version, err := avro.ExampleSchema("t", 1+values)
 		if err != nil {
 			t.Fatal(err)
 		}

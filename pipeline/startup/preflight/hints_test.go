@@ -3,7 +3,7 @@ package preflight
 import (
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 )
 
 func TestSuggestedNamesFitTheirPlace(t *testing.T) {
@@ -52,7 +52,7 @@ func TestNoSuggestionForNestedArraysInKeys(t *testing.T) {
 func TestSuggestedNamesInOtherFormats(t *testing.T) {
 	const order = `{"type":"record","name":"Order","fields":[{"name":"items","type":{"type":"array","items":
 		{"type":"record","name":"Item","fields":[{"name":"qty","type":"int"}]}}}]}`
-	empty := brokersInMemory{record: string(codec.AppendHeader(nil, 1)) + "\x00"}
+	empty := brokersInMemory{record: string(format.AppendHeader(nil, 1)) + "\x00"}
 	checkWarnings(t, "", "aggregates: {x: 'sum(items.qty)'}", empty, "did you mean items[*].qty?", order)
 	checkWarnings(t, "", "aggregates: {x: 'sum(items[*].qyt)'}", empty, "did you mean items[*].qty?", order)
 

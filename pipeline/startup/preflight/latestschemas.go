@@ -13,7 +13,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -87,7 +86,7 @@ func (c *check) unknownIDs(a *Topic, ids []registry.ID) error {
 	return c.wrongRegistry(a, ids)
 }
 
-func typesOf(ctx context.Context, c *check, a *Topic, ids []registry.ID, patience time.Duration) (types []*codec.Schema, unusable error) {
+func typesOf(ctx context.Context, c *check, a *Topic, ids []registry.ID, patience time.Duration) (types []*format.Schema, unusable error) {
 	for _, id := range ids {
 		switch schema, err := c.schemas.ByID(ctx, a.Source, a.Name, id, patience); {
 		case errors.As(err, new(*registry.SchemaError)):
@@ -108,7 +107,7 @@ func typesOf(ctx context.Context, c *check, a *Topic, ids []registry.ID, patienc
 
 // messagesOf returns the types that the last records with an id choose in their schema. If none does, the
 // worker reports why.
-func messagesOf(ctx context.Context, c *check, a *Topic, last []*kgo.Record, id registry.ID, several *codec.Schema) (types []*codec.Schema) {
+func messagesOf(ctx context.Context, c *check, a *Topic, last []*kgo.Record, id registry.ID, several *format.Schema) (types []*format.Schema) {
 	framing := c.schemas.Framing(a.Source, a.Name)
 	for _, rec := range last {
 		if found, body, err := framing.Split(ctx, rec.Value, rec.Headers); err == nil && found == id {
@@ -118,7 +117,7 @@ func messagesOf(ctx context.Context, c *check, a *Topic, last []*kgo.Record, id 
 		}
 	}
 	if len(types) == 0 {
-		return []*codec.Schema{several}
+		return []*format.Schema{several}
 	}
 	return types
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
@@ -45,8 +45,8 @@ func TestRegistriesSwapped(t *testing.T) {
 func TestLastRecordIsUnknown(t *testing.T) {
 	w := world.New(t, 1, map[string]int32{"mount": 1})
 	id := int32(w.Register(world.Record(`{"name":"value0","type":"double"}`), "elsewhere"))
-	known := string(codec.AppendDoubles(nil, id, 1))
-	w.PutTexts("mount", 0, world.Epoch, known, known, string(codec.AppendDoubles(nil, 4711, 1)))
+	known := string(avro.AppendDoubles(nil, id, 1))
+	w.PutTexts("mount", 0, world.Epoch, known, known, string(avro.AppendDoubles(nil, 4711, 1)))
 	if sum, err := program.RunAll(w, world.Sums1s, 1, true); err != nil || sum.Aggregated != 2 || sum.Bad != 1 {
 		t.Errorf("%+v, %v; want 2 aggregated and 1 bad", sum, err)
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
 	"github.com/aggrun/aggrun/pipeline/format/formats"
+	"github.com/aggrun/aggrun/pipeline/format/plainjson"
 )
 
 // This file finds single topics that the spec of their source does not suit. Only plan and the check of a reload run these.
@@ -39,7 +39,7 @@ func (c *check) findMisfitsAmong(ctx context.Context, topics Topics, source int)
 		}
 	}
 	// If one schema fits, the others may be old versions, or types that where leaves out.
-	whyNoneFits := func(schemas []*codec.Schema) (reason string) {
+	whyNoneFits := func(schemas []*format.Schema) (reason string) {
 		for _, schema := range schemas {
 			if _, reason = format.Project(schema, "its schema", layout.Columns, c.plan.MustBeNumbers(source)); reason == "" {
 				break
@@ -72,7 +72,7 @@ func (c *check) findMisfitsAmong(ctx context.Context, topics Topics, source int)
 }
 
 // writtenVersions returns the schema of the most recent record that has the type of the subject's latest version, if any.
-func (c *check) writtenVersions(ctx context.Context, a *Topic) (written []*codec.Schema) {
+func (c *check) writtenVersions(ctx context.Context, a *Topic) (written []*format.Schema) {
 	if a.registered == nil {
 		return nil
 	}
@@ -118,7 +118,7 @@ func (c *check) cutArraysOf(ctx context.Context, a *Topic, all Topics) (cuts []p
 	if c.isPlain(a) {
 		var leaves []stream.Leaf
 		for _, rec := range all.sampleOf(a) {
-			leaves = append(leaves, codec.JSONLeaves(formats.AsJSON(*c.source(a), rec.Value), c.source(a).Within)...)
+			leaves = append(leaves, plainjson.Leaves(formats.AsJSON(*c.source(a), rec.Value), c.source(a).Within)...)
 		}
 		return plan.CutArrays(a.Source, a.Name, nil, leaves)
 	}

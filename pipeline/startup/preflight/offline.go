@@ -9,7 +9,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/formats"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
@@ -21,9 +21,9 @@ import (
 // Described is a source topic of which only the shape of its records is known.
 type Described struct {
 	Name    string
-	Schemas []*codec.Schema // one for each type of record
-	Values  [][]byte        // of plain JSON: examples
-	Err     error           // why its schema cannot be read
+	Schemas []*format.Schema // one for each type of record
+	Values  [][]byte         // of plain JSON: examples
+	Err     error            // why its schema cannot be read
 }
 
 // CheckOffline returns the findings that follow from the shapes of some topics, and these topics.
@@ -85,9 +85,9 @@ type (
 
 func (noCluster) Tails(context.Context, []string, int64) map[string]*cluster.Tail { return nil }
 
-func (noRegistry) Versions(context.Context, int, string) ([]*codec.Schema, error) { return nil, nil }
+func (noRegistry) Versions(context.Context, int, string) ([]*format.Schema, error) { return nil, nil }
 
-func (noRegistry) OfSink(context.Context, string) (*codec.Schema, error) { return nil, nil }
+func (noRegistry) OfSink(context.Context, string) (*format.Schema, error) { return nil, nil }
 
 func (r noRegistry) Trial(log *slog.Logger) *records.Serde { return r.TrialOf(r.plan, log) }
 

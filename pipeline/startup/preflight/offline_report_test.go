@@ -5,18 +5,19 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/startup/preflight"
 )
 
 func TestReportsWithoutKafka(t *testing.T) {
 	playWithoutCluster(t, "offline", func(s *scene) {
 		described := func(name string, fields ...string) preflight.Described {
-			schema, err := codec.ParseSchema(avroRecord("r", fields...))
+			schema, err := avro.ParseSchema(avroRecord("r", fields...))
 			if err != nil {
 				t.Fatal(err)
 			}
-			return preflight.Described{Name: name, Schemas: []*codec.Schema{schema}}
+			return preflight.Described{Name: name, Schemas: []*format.Schema{schema}}
 		}
 		number := []preflight.Described{described("t", "x int")}
 		s.offline("the schema fits", "source: t, operations: sum", number)

@@ -12,7 +12,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -94,7 +94,7 @@ func contentOf(a *Topic) (content, error) {
 
 func patterns(c *check, topic string) []string { return c.plan.Patterns(topic) }
 
-func isResultSchema(s *codec.Schema) bool {
+func isResultSchema(s *format.Schema) bool {
 	_, ok := s.Number("window_size")
 	return ok
 }

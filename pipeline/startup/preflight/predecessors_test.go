@@ -16,7 +16,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
@@ -132,8 +132,8 @@ func writeAsKafkaAggregator(w *world.World, windows int) {
 	w.Create("src-a-aggregated", nil)
 	for _, k := range slices.SortedFunc(maps.Keys(w.Truth), func(a, b world.Window) int { return cmp.Compare(a.End, b.End) })[:windows] {
 		start := float64(k.End-world.SizeMS) / 1000
-		value := codec.AppendDoubles(nil, int32(s.ID), (start+(start+1-0.1)+0.1)/2, 1)
-		value = append(binary.AppendVarint(value, w.Truth[k].Count), codec.AppendDoubles(nil, 0, w.Truth[k].Sum)[5:]...)
+		value := avro.AppendDoubles(nil, int32(s.ID), (start+(start+1-0.1)+0.1)/2, 1)
+		value = append(binary.AppendVarint(value, w.Truth[k].Count), avro.AppendDoubles(nil, 0, w.Truth[k].Sum)[5:]...)
 		if err := w.Client.ProduceSync(context.Background(), &kgo.Record{Topic: k.Sink, Value: value}).FirstErr(); err != nil {
 			w.T.Fatal(err)
 		}

@@ -24,7 +24,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -57,14 +57,14 @@ type Cluster interface {
 
 // Schemas reads the registries of a plan. cluster.Schemas describes the methods.
 type Schemas interface {
-	Latest(ctx context.Context, source int, subject string) (*codec.Schema, error)
-	Versions(ctx context.Context, source int, subject string) ([]*codec.Schema, error)
+	Latest(ctx context.Context, source int, subject string) (*format.Schema, error)
+	Versions(ctx context.Context, source int, subject string) ([]*format.Schema, error)
 	Framing(source int, topic string) *records.Framing
 	IDs(ctx context.Context, source int, topic string, of []*kgo.Record) ([]registry.ID, error)
-	ByID(ctx context.Context, source int, topic string, id registry.ID, patience time.Duration) (*codec.Schema, error)
-	OfSink(ctx context.Context, sink string) (*codec.Schema, error)
-	OfResult(ctx context.Context, sink string, id int32) (*codec.Schema, error)
-	Compatible(ctx context.Context, sink string, schema *codec.Schema) error
+	ByID(ctx context.Context, source int, topic string, id registry.ID, patience time.Duration) (*format.Schema, error)
+	OfSink(ctx context.Context, sink string) (*format.Schema, error)
+	OfResult(ctx context.Context, sink string, id int32) (*format.Schema, error)
+	Compatible(ctx context.Context, sink string, schema *format.Schema) error
 	Trial(log *slog.Logger) *records.Serde
 	Reading(reader *planner.Plan) *cluster.Schemas
 	TrialOf(plan *planner.Plan, log *slog.Logger) *records.Serde

@@ -9,7 +9,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/startup/openwindows"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -62,8 +62,8 @@ type Topic struct {
 	Source     int // of the plan
 	Sink       string
 	Settings   cluster.Settings
-	Schemas    []*codec.Schema     // those that its records are known to have, with the source's names
-	Key        *codec.Schema       // of its keys, if the spec reads them and they have one
+	Schemas    []*format.Schema    // those that its records are known to have, with the source's names
+	Key        *format.Schema      // of its keys, if the spec reads them and they have one
 	Retention  time.Duration       // its retention, if that is too short for replay or for the default wait
 	Expires    time.Duration       // its retention, if that is too short for replay, so that snapshots are required
 	Kept       []stream.GroupField // the fields of window.keep, as the schemas of the spans have them
@@ -73,16 +73,16 @@ type Topic struct {
 
 	CheckRecent RecentCheck // what the worker is to check of the last records, since Tail is nil; may be nil
 
-	replicas   int           // its replication factor
-	latest     *codec.Schema // of its subject; nil while it has none
-	registered *codec.Schema // the same, also if only records say which of its types the topic has
-	foreign    *foreignID    // in its last records
-	content    content       // known only if a pattern matches it
-	unsuitable []error       // all that is wrong with it and does not keep it from being checked further
-	unwrapped  bool          // Schemas is complete
-	untyped    bool          // it has records and no subject
-	spoilsSink bool          // with its fields, the schema of its sink cannot be registered
-	deleted    bool          // since this process has read it
+	replicas   int            // its replication factor
+	latest     *format.Schema // of its subject; nil while it has none
+	registered *format.Schema // the same, also if only records say which of its types the topic has
+	foreign    *foreignID     // in its last records
+	content    content        // known only if a pattern matches it
+	unsuitable []error        // all that is wrong with it and does not keep it from being checked further
+	unwrapped  bool           // Schemas is complete
+	untyped    bool           // it has records and no subject
+	spoilsSink bool           // with its fields, the schema of its sink cannot be registered
+	deleted    bool           // since this process has read it
 }
 
 // Sink is a topic that results go to. One that is yet to be created counts as empty.
@@ -90,8 +90,8 @@ type Sink struct {
 	Name       string
 	Exists     bool
 	Settings   cluster.Settings // with its size limit; empty unless it exists
-	Registered *codec.Schema    // the latest of its subject; nil if there is none, or Schema is not known
-	Schema     *codec.Schema    // of the results; nil for plain JSON, and while no field is known
+	Registered *format.Schema   // the latest of its subject; nil if there is none, or Schema is not known
+	Schema     *format.Schema   // of the results; nil for plain JSON, and while no field is known
 	Oldest     int64            // at a first start, the first event time that is read and is not unset, ns; else None
 	earliest   int64            // like Oldest, but whatever the start is, and it may be unset (stream.IsUnset)
 	durability Durability       // what it is created with; it has no meaning if the sink exists
@@ -104,7 +104,7 @@ type Sink struct {
 // NewSchema is a schema to be registered.
 type NewSchema struct {
 	Subject string
-	Schema  *codec.Schema
+	Schema  *format.Schema
 }
 
 // Topics are source topics.

@@ -22,7 +22,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/pipeline/kafka"
@@ -539,28 +539,28 @@ type faultySchemas struct {
 	errs faults
 }
 
-func (r faultySchemas) Latest(ctx context.Context, source int, subject string) (*codec.Schema, error) {
+func (r faultySchemas) Latest(ctx context.Context, source int, subject string) (*format.Schema, error) {
 	if err := r.errs.of("Latest", subject); err != nil {
 		return nil, err
 	}
 	return r.Schemas.Latest(ctx, source, subject)
 }
 
-func (r faultySchemas) Versions(ctx context.Context, source int, subject string) ([]*codec.Schema, error) {
+func (r faultySchemas) Versions(ctx context.Context, source int, subject string) ([]*format.Schema, error) {
 	if err := r.errs.of("Versions", subject); err != nil {
 		return nil, err
 	}
 	return r.Schemas.Versions(ctx, source, subject)
 }
 
-func (r faultySchemas) OfSink(ctx context.Context, sink string) (*codec.Schema, error) {
+func (r faultySchemas) OfSink(ctx context.Context, sink string) (*format.Schema, error) {
 	if err := r.errs.of("OfSink", sink); err != nil {
 		return nil, err
 	}
 	return r.Schemas.OfSink(ctx, sink)
 }
 
-func (r faultySchemas) Compatible(_ context.Context, sink string, _ *codec.Schema) error {
+func (r faultySchemas) Compatible(_ context.Context, sink string, _ *format.Schema) error {
 	return r.errs.of("Compatible", sink)
 }
 

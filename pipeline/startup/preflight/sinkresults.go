@@ -15,7 +15,8 @@ import (
 	"github.com/aggrun/aggrun/internal/inquiry"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
+	"github.com/aggrun/aggrun/pipeline/format/plainjson"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 )
@@ -33,10 +34,10 @@ type sinkResult struct {
 // decodeResult returns an error only if the registry does not answer.
 func decodeResult(ctx context.Context, c *check, r *kgo.Record) (sinkResult, error) {
 	var value any
-	id, body, framing := codec.Header(r.Value)
+	id, body, framing := format.Header(r.Value)
 	if framing != nil {
 		text, _ := records.PlainResult(r)
-		_ = json.Unmarshal(codec.StrictJSON(text), &value) // then it is no result
+		_ = json.Unmarshal(plainjson.Strict(text), &value) // then it is no result
 	} else {
 		ctx, cancel := inquiry.WithTimeout(ctx, c.Limits.Registry)
 		defer cancel()

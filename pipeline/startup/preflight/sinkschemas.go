@@ -11,7 +11,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 )
@@ -136,6 +135,6 @@ func deriveSchema(ctx context.Context, c *check, trial *records.Serde, sink *Sin
 }
 
 // sameSchema reports whether a schema is the registered one.
-func sameSchema(derived, registered *codec.Schema) bool {
+func sameSchema(derived, registered *format.Schema) bool {
 	return registered != nil && format.SameText(derived.Text(), registered.Text())
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 )
 
@@ -120,7 +120,7 @@ func isLiveResult(r *kgo.Record) bool {
 
 // hasStatus reports whether a result has the field that only updates topics have.
 func hasStatus(a *Topic, result *kgo.Record) bool {
-	inSchema := slices.ContainsFunc(a.Schemas, func(s *codec.Schema) bool {
+	inSchema := slices.ContainsFunc(a.Schemas, func(s *format.Schema) bool {
 		_, has, _ := s.Field(stream.StatusField)
 		return has
 	})

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/internal/traits"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stages"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
@@ -128,7 +128,7 @@ func timeIsInOrder(link stages.Link) bool {
 			if window.Kind() != spec.KindClock && !graceCoversWindow {
 				return false
 			}
-		case planner.TraitsOf(meaning).Result == traits.RecordTime:
+		case planner.TraitsOf(meaning).Result == functions.RecordTime:
 			if !graceCoversWindow && !nests(window, link.Reader.Spec.Window) {
 				return false
 			}

@@ -3,9 +3,9 @@ package preflight
 import (
 	"time"
 
+	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
-	"github.com/aggrun/aggrun/internal/traits"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stages"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
@@ -92,7 +92,7 @@ func isTimedByWindow(link stages.Link) bool {
 	case spec.OwnTime, "time", "window_start", "window_end":
 		return true
 	}
-	return planner.TraitsOf(meaning).Result == traits.RecordTime
+	return planner.TraitsOf(meaning).Result == functions.RecordTime
 }
 
 // endAsEventTime returns the field from which the reader of a link takes its event time, and whether sink.time or

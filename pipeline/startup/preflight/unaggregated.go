@@ -9,7 +9,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 )
 
@@ -39,7 +39,7 @@ func (all Topics) Known() (known []records.Known) {
 // needsRecords reports whether a topic's schemas have numbers in arrays or maps, and not all numbers are
 // aggregated. Only records say which elements and entries to list.
 func (c *check) needsRecords(a *Topic) bool {
-	return slices.ContainsFunc(a.Schemas, func(s *codec.Schema) bool {
+	return slices.ContainsFunc(a.Schemas, func(s *format.Schema) bool {
 		open := slices.ContainsFunc(s.Leaves(nil), func(l stream.Leaf) bool { return l.IsNumber() && l.Open() })
 		return open && len(c.plan.Selection(a.Source, s).Left) > 0
 	})

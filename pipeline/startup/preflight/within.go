@@ -5,7 +5,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 )
 
 // unwrap makes the names of a topic's types begin where its source says.
@@ -25,7 +25,7 @@ func unwrap(ctx context.Context, c *check, a *Topic) (err error) {
 }
 
 // unwrapSubject unwraps the latest schema of a topic, or else the other versions of its subject.
-func unwrapSubject(ctx context.Context, c *check, a *Topic) ([]*codec.Schema, error) {
+func unwrapSubject(ctx context.Context, c *check, a *Topic) ([]*format.Schema, error) {
 	if types, err := unwrapped(c, a.Source, a.latest); err == nil {
 		return types, nil
 	}
@@ -38,7 +38,7 @@ func unwrapSubject(ctx context.Context, c *check, a *Topic) ([]*codec.Schema, er
 
 // unwrapped returns the schemas that have a record at within, with the source's names. If none has
 // one, the error is a Stop.
-func unwrapped(c *check, source int, schemas ...*codec.Schema) (types []*codec.Schema, err error) {
+func unwrapped(c *check, source int, schemas ...*format.Schema) (types []*format.Schema, err error) {
 	s := c.plan.Spec.Sources[source]
 	for _, schema := range schemas {
 		if schema, err = schema.Within(s.Within); err == nil {

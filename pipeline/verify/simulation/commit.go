@@ -15,7 +15,7 @@ var (
 	errAnswer  = errors.New("end of transaction: no answer")
 )
 
-// Commit implements pipeline.Client.
+// Commit implements engine.Client.
 func (s *session) Commit(c *engine.Commit) (bool, error) {
 	s.unpolled = true
 	s.w.logf("%s: tries a commit", s)

@@ -10,7 +10,7 @@ import (
 
 var errFetch = errors.New("fetch: a broker's error")
 
-// Poll implements pipeline.Client.
+// Poll implements engine.Client.
 func (s *session) Poll(req engine.Request) (engine.Fetch, error) {
 	s.unpolled = false
 	if s.replaying() && s.armed(crashReplaying) {

@@ -15,7 +15,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -291,7 +291,7 @@ func (c *reader) text() string {
 
 // encoder knows every field of a sink from the start, whatever was read first.
 type encoder struct {
-	*codec.Encoder
+	*avro.Encoder
 	out stream.Output
 }
 
@@ -308,8 +308,8 @@ func (c *reader) encoder(sink string) *encoder {
 		layouts[c.w.script.of(src.id.Topic)] = l
 	}
 	out := must(c.w.plan.Output(layouts))
-	must(codec.SinkSchema(sink, c.w.script.spec.Sink, out))
-	return &encoder{codec.NewEncoder(1, out, spec.NullsUnion), out}
+	must(avro.SinkSchema(sink, c.w.script.spec.Sink, out))
+	return &encoder{avro.NewEncoder(1, out, spec.NullsUnion), out}
 }
 
 func must[T any](v T, err error) T {

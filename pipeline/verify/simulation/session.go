@@ -13,7 +13,7 @@ import (
 )
 
 // session is one membership of the group with one stream of transactions, like kgo's
-// session. It is the pipeline.Client of one worker. The group acts on it between the
+// session. It is the engine.Client of one worker. The group acts on it between the
 // worker's calls and during them. The worker learns of this by the events of its next
 // poll.
 type session struct {

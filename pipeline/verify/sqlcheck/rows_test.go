@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/avro"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -145,7 +145,7 @@ func (r row) avro(t *testing.T) []byte {
 			record[f.name] = f.native(v)
 		}
 	}
-	value, err := schemas[id-1].AppendEncode(codec.AppendHeader(nil, id), record)
+	value, err := schemas[id-1].AppendEncode(format.AppendHeader(nil, id), record)
 	if err != nil {
 		t.Fatal(err)
 	}

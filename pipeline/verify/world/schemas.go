@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/files/protoschema"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/twmb/avro"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
@@ -55,7 +55,7 @@ func (w *World) PutV(format string, second int, v any) {
 func Double(v float64) []byte { return binary.LittleEndian.AppendUint64(nil, math.Float64bits(v)) }
 
 // Framed puts a schema id before a body.
-func Framed(id int, body ...byte) []byte { return append(codec.AppendHeader(nil, int32(id)), body...) }
+func Framed(id int, body ...byte) []byte { return append(format.AppendHeader(nil, int32(id)), body...) }
 
 // Subject registers a schema under any subject.
 func (w *World) Subject(name, schema string) sr.SubjectSchema {
@@ -169,7 +169,7 @@ func (w *World) Framed(topic string, typ sr.SchemaType, schema string, records .
 		body = func(record string) string { return "\x00" + w.Marshal(of, record) }
 	}
 	for _, r := range records {
-		values = append(values, string(codec.AppendHeader(nil, int32(s.ID)))+body(r))
+		values = append(values, string(format.AppendHeader(nil, int32(s.ID)))+body(r))
 	}
 	return values
 }

@@ -8,7 +8,8 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -79,7 +80,7 @@ func (w *World) DescribeWide(topic string, values int) {
 	if err != nil {
 		w.T.Fatal(err)
 	}
-	schema, err := codec.ExampleSchema(topic, values)
+	schema, err := avro.ExampleSchema(topic, values)
 	if err != nil {
 		w.T.Fatal(err)
 	}
@@ -118,7 +119,7 @@ func (w *World) Feed(id stream.Partition, n int) {
 
 // ValueOf returns the value of a topic's record at a time, ms.
 func (w *World) ValueOf(topic string, at int64, v float64) []byte {
-	return codec.AppendDoubles(nil, w.IDs[topic], append([]float64{float64(at) / 1000, v}, make([]float64, w.Widths[topic]-1)...)...)
+	return avro.AppendDoubles(nil, w.IDs[topic], append([]float64{float64(at) / 1000, v}, make([]float64, w.Widths[topic]-1)...)...)
 }
 
 // Plan returns a pipeline that sums the topics src-* by the second. change may be nil.
@@ -165,7 +166,7 @@ func (w *World) Results(topics ...string) []result {
 // decodeResult reads a result by its schema: count and the sum of value0.
 func (w *World) decodeResult(sinks *registry.Client, rec *kgo.Record) result {
 	w.T.Helper()
-	id, body, err := codec.Header(rec.Value)
+	id, body, err := format.Header(rec.Value)
 	if err != nil {
 		w.T.Fatal(err)
 	}
@@ -173,7 +174,7 @@ func (w *World) decodeResult(sinks *registry.Client, rec *kgo.Record) result {
 	if err != nil || schema == nil {
 		w.T.Fatalf("schema %d: %v", id, err)
 	}
-	d, err := codec.CompileDecoder(schema, []stream.Column{{Path: "count", Slot: 0}, {Path: "sum_value0", Slot: 1}, {Path: "time", Slot: 2}})
+	d, err := avro.Compile(schema, []stream.Column{{Path: "count", Slot: 0}, {Path: "sum_value0", Slot: 1}, {Path: "time", Slot: 2}})
 	if err != nil {
 		w.T.Fatal(err)
 	}

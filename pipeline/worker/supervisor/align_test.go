@@ -11,7 +11,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
@@ -39,7 +39,7 @@ func feedEvenly(w *world.World, id stream.Partition, seconds, each, batch int) {
 		at := world.EpochMS + int64(i)*1000/int64(each)
 		records = append(records, &kgo.Record{
 			Topic: id.Topic, Partition: id.ID, Timestamp: time.UnixMilli(at),
-			Value: codec.AppendDoubles(nil, w.IDs[id.Topic], float64(at)/1000, 1),
+			Value: avro.AppendDoubles(nil, w.IDs[id.Topic], float64(at)/1000, 1),
 		})
 		k := world.Window{Sink: id.Topic + "-aggregated", End: (at/world.SizeMS + 1) * world.SizeMS}
 		s := w.Truth[k]

@@ -18,7 +18,7 @@ import (
 	"github.com/aggrun/aggrun/internal/inquiry"
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
@@ -178,7 +178,7 @@ func (o *observatory) send(topics ...string) {
 	o.T.Helper()
 	var records []*kgo.Record
 	for _, topic := range topics {
-		numbers := codec.AppendDoubles(nil, o.IDs[topic], make([]float64, o.Widths[topic])...)
+		numbers := avro.AppendDoubles(nil, o.IDs[topic], make([]float64, o.Widths[topic])...)
 		records = append(records, &kgo.Record{Topic: topic, Value: withEmptyString(numbers)})
 	}
 	if err := o.Client.ProduceSync(o.T.Context(), records...).FirstErr(); err != nil {

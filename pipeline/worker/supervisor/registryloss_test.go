@@ -13,7 +13,8 @@ import (
 	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/broker/resultvalues"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
@@ -51,7 +52,7 @@ func (o *observatory) readable(topic string) (all []bool) {
 		if i+1 < len(results) && results[i+1].Timestamp.Equal(result.Timestamp) {
 			continue // It has been replaced.
 		}
-		id, _, err := codec.Header(result.Value)
+		id, _, err := format.Header(result.Value)
 		must(o.World, err)
 		schema, err := sinks.ByID(o.T.Context(), sink+"-value", id)
 		must(o.World, err)
@@ -177,7 +178,7 @@ func TestDecoderOfResultsFollowsIDsThatSinksHaveSwapped(t *testing.T) {
 		for _, sinks := range [][]string{{"dome", "mount"}, {"mount", "dome"}} {
 			o.sinks.empty()
 			for _, sink := range sinks {
-				value := withEmptyString(codec.AppendDoubles(nil, o.sinks.register(sink+"-value", deviceSchema(sink)), 1))
+				value := withEmptyString(avro.AppendDoubles(nil, o.sinks.register(sink+"-value", deviceSchema(sink)), 1))
 				fields, err := decoder.Fields(t.Context(), &kgo.Record{Topic: sink, Value: value}, nil)
 				if must(o.World, err); fields[1].Name != sink {
 					t.Errorf("the value of %s is read as that of %s", sink, fields[1].Name)
@@ -321,8 +322,8 @@ func TestSourceRegistryUsesTheIDOfAKeyAgain(t *testing.T) {
 		o := newObservatory(t, 1)
 		topic := o.names[0]
 		send := func(numbers ...string) {
-			key := codec.AppendDoubles(nil, o.sources.register(topic+"-key", deviceSchema(numbers...)), make([]float64, len(numbers))...)
-			value := codec.AppendDoubles(nil, o.IDs[topic], 0, 0)
+			key := avro.AppendDoubles(nil, o.sources.register(topic+"-key", deviceSchema(numbers...)), make([]float64, len(numbers))...)
+			value := avro.AppendDoubles(nil, o.IDs[topic], 0, 0)
 			r := &kgo.Record{Topic: topic, Key: withEmptyString(key), Value: withEmptyString(value)}
 			must(o.World, o.Client.ProduceSync(t.Context(), r).FirstErr())
 			time.Sleep(2 * time.Minute)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
@@ -197,7 +197,7 @@ func TestSchemaComesDuringTheWait(t *testing.T) {
 		"Protobuf":    {other(sr.TypeProtobuf, world.ValueProto), http.StatusNotFound, 8 * time.Second},
 		"JSON Schema": {other(sr.TypeJSON, `{"type":"object","properties":{"value0":{"type":"number"}}}`), http.StatusNotFound, 8 * time.Second},
 		"key": {func(w *waitingWorld) (key, value []byte) {
-			return append(codec.AppendHeader(nil, int32(w.Subject("src-a-key", `"string"`).ID)), 2, 'k'), w.usualValue("src-a")
+			return append(format.AppendHeader(nil, int32(w.Subject("src-a-key", `"string"`).ID)), 2, 'k'), w.usualValue("src-a")
 		}, http.StatusNotFound, 8 * time.Second},
 	} {
 		t.Run(name, world.Virtually(func(t *testing.T) {

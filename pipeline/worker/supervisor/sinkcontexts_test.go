@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
 )
@@ -30,14 +30,14 @@ func (c twoContexts) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // an unrelated schema.
 func TestResultsCarryAnIDOfTheDefaultContext(t *testing.T) {
 	const text = `pipelines: {p: {source: {topics: tel, format: %s}, window: 1s, aggregates: {m: mean(v)}, sink: {topic: out, format: avro}}}`
-	for _, format := range []string{"avro", "json"} {
-		t.Run(format, world.Virtually(func(t *testing.T) {
+	for _, kind := range []string{"avro", "json"} {
+		t.Run(kind, world.Virtually(func(t *testing.T) {
 			// Each deployment has a Kafka of its own.
 			deploy := func(sinks http.Handler) *world.World {
 				w := world.New(t, 1, map[string]int32{"tel": 1})
 				w.Sink = world.ServerFor(t, sinks)
-				w.PutV(format, 0, 1.5)
-				_, err := program.RunAll(w, fmt.Sprintf(text, format), 1, true)
+				w.PutV(kind, 0, 1.5)
+				_, err := program.RunAll(w, fmt.Sprintf(text, kind), 1, true)
 				must(w, err)
 				return w
 			}
@@ -50,7 +50,7 @@ func TestResultsCarryAnIDOfTheDefaultContext(t *testing.T) {
 			if len(results) != 1 {
 				t.Fatalf("there are %d results, want 1", len(results))
 			}
-			id, _, err := codec.Header(results[0].Value)
+			id, _, err := format.Header(results[0].Value)
 			if err != nil {
 				t.Fatal(err)
 			}

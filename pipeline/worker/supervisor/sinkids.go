@@ -15,7 +15,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/broker/guard"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/pipeline/worker/member"
 )
@@ -57,7 +57,7 @@ type sinkID struct {
 }
 
 // shapeOf returns the names and types in a schema of results. Texts cannot be compared, since registries rewrite them.
-func shapeOf(schema *codec.Schema) string {
+func shapeOf(schema *format.Schema) string {
 	shape := []string{schema.Root().Name}
 	for _, f := range schema.Root().Fields {
 		shape = append(shape, f.Name, f.Type.String())
@@ -66,7 +66,7 @@ func shapeOf(schema *codec.Schema) string {
 }
 
 // Registered notes the id with which the results of a sink are written from now on.
-func (s *sinkIDs) Registered(sink string, id int32, schema *codec.Schema, registerAgain func(context.Context) error) {
+func (s *sinkIDs) Registered(sink string, id int32, schema *format.Schema, registerAgain func(context.Context) error) {
 	now := sinkID{id: id, shape: shapeOf(schema), since: time.Now(), registerAgain: registerAgain}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -4,14 +4,14 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 )
 
 // Confluent's registry writes the aliases of a record without its namespace, for example.
 func TestSinkSchemaThatTheRegistryHasRewrittenIsNotLost(t *testing.T) {
 	const text = `{"type":"record","name":"r","namespace":"n","aliases":[%q],"fields":[{"name":"count","type":%q}]}`
 	shape := func(alias, typ string) string {
-		schema, err := codec.ParseSchema(fmt.Sprintf(text, alias, typ))
+		schema, err := avro.ParseSchema(fmt.Sprintf(text, alias, typ))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
@@ -43,7 +43,7 @@ func TestChangedFieldTypeIsAProblem(t *testing.T) {
 		t.Error("the problem is active before a record has used the schema")
 	}
 	for minute := range int64(3) {
-		value := append(codec.AppendDoubles(nil, int32(changed.ID), 0), "\x0821.5"...)
+		value := append(avro.AppendDoubles(nil, int32(changed.ID), 0), "\x0821.5"...)
 		r := &kgo.Record{Topic: "src-a", Timestamp: time.UnixMilli(world.EpochMS + (minute+1)*60_000), Value: value}
 		if err := w.Client.ProduceSync(t.Context(), r).FirstErr(); err != nil {
 			t.Fatal(err)

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/sr"
 	"google.golang.org/protobuf/encoding/protowire"
@@ -36,7 +36,7 @@ func (l Load) registered() sr.Schema {
 
 // appendMessage appends the schema id, the index of the first message, and that message.
 func (e *encoder) appendMessage(dst []byte, ms, key int64) []byte {
-	dst = append(codec.AppendHeader(dst, e.schema), 0)
+	dst = append(format.AppendHeader(dst, e.schema), 0)
 	dst = appendDouble(protowire.AppendTag(dst, timeNumber, protowire.Fixed64Type), float64(ms)/1e3)
 	if e.keyed && key != 0 {
 		dst = protowire.AppendVarint(protowire.AppendTag(dst, keyNumber, protowire.VarintType), uint64(key))

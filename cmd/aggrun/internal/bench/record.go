@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/benchmark/nexmark"
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -143,7 +143,7 @@ func (e *encoder) append(dst []byte, ms int64, key int64) []byte {
 	if e.format == spec.FormatProtobuf {
 		return e.appendMessage(dst, ms, key)
 	}
-	dst = appendDouble(codec.AppendHeader(dst, e.schema), float64(ms)/1e3)
+	dst = appendDouble(format.AppendHeader(dst, e.schema), float64(ms)/1e3)
 	if e.keyed {
 		dst = binary.AppendVarint(dst, key)
 	}

@@ -9,10 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/avro"
+	independent "github.com/twmb/avro"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/pipeline/format/codec"
+	"github.com/aggrun/aggrun/pipeline/format"
+	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -20,16 +21,16 @@ import (
 func TestRecords(t *testing.T) {
 	for _, l := range []Load{{Fields: 3}, {Fields: 20, Mixed: true}, {Fields: 2, Keys: 300}} {
 		t.Run(fmt.Sprintf("%+v", l), func(t *testing.T) {
-			schema, err := avro.Parse(l.schema())
+			schema, err := independent.Parse(l.schema())
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := codec.ParseSchema(l.schema()); err != nil {
+			if _, err := avro.ParseSchema(l.schema()); err != nil {
 				t.Fatal(err)
 			}
 			e := l.encoder(7, rand.New(rand.NewPCG(1, 2)))
 			for i := range int64(1000) {
-				id, body, err := codec.Header(e.append(nil, 1_700_000_000_000+i, i%300))
+				id, body, err := format.Header(e.append(nil, 1_700_000_000_000+i, i%300))
 				if err != nil || id != 7 {
 					t.Fatal(id, err)
 				}

@@ -17,9 +17,10 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/display"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/example"
 	"github.com/aggrun/aggrun/connect"
-	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/broker/embedded"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
@@ -39,7 +40,7 @@ type Demo struct {
 
 	cluster  *embedded.Cluster
 	source   example.Source
-	plans    []*pipeline.Plan
+	plans    []*planner.Plan
 	sinks    []string
 	produced example.Progress
 	reports  []kafka.Report
@@ -48,7 +49,7 @@ type Demo struct {
 
 // Prepare invents topics that the plans read, and creates them on the cluster. If own is set, the plans are those
 // of Spec, and get the topics of the observatory.
-func Prepare(ctx context.Context, cluster *embedded.Cluster, plans []*pipeline.Plan, own bool) (*Demo, error) {
+func Prepare(ctx context.Context, cluster *embedded.Cluster, plans []*planner.Plan, own bool) (*Demo, error) {
 	for _, p := range plans {
 		if p.Spec.Window.Spans != nil {
 			return nil, p.Spec.Errorf("window.from", "the demo cannot generate spans. To try this spec on files of "+
@@ -144,7 +145,7 @@ func (d *Demo) begin(ctx, after context.Context, stop func(), cfg kafka.Config, 
 
 // conclude prints a summary.
 func (d *Demo) conclude(w io.Writer, shown display.Shown) {
-	var sum pipeline.Counts
+	var sum engine.Counts
 	for _, r := range d.reports {
 		for _, c := range r.Counts {
 			sum.Add(c)
@@ -182,6 +183,6 @@ Next, try your own topics:
 
 // several reports whether a window can have several results, or a record several
 // windows.
-func several(p *pipeline.Plan) bool {
+func several(p *planner.Plan) bool {
 	return len(p.Spec.GroupBy) > 0 || p.Spec.Window.Advance < p.Spec.Window.Size || len(p.Spec.Rollups) > 0
 }

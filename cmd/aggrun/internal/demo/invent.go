@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
 // inventTopics returns names of topics that the plans would read: their exact
 // names, and three that fit each glob. It leaves out topics that another plan
 // writes.
-func inventTopics(plans []*pipeline.Plan) ([]string, error) {
+func inventTopics(plans []*planner.Plan) ([]string, error) {
 	var topics []string
 	for _, p := range plans {
 		before := len(topics)
@@ -34,7 +34,7 @@ func inventTopics(plans []*pipeline.Plan) ([]string, error) {
 
 // fitting fills the gaps of a glob. It keeps the names that p reads and that no
 // plan writes.
-func fitting(p *pipeline.Plan, all []*pipeline.Plan, glob string) []string {
+func fitting(p *planner.Plan, all []*planner.Plan, glob string) []string {
 	var names []string
 	for i := range 3 {
 		name := strings.NewReplacer("*", fmt.Sprintf("%03d", i), "?", fmt.Sprint(i)).Replace(glob)
@@ -47,7 +47,7 @@ func fitting(p *pipeline.Plan, all []*pipeline.Plan, glob string) []string {
 
 // written reports whether a plan writes the topic. The source topic follows from
 // the topic's name.
-func written(topic string, all []*pipeline.Plan) bool {
+func written(topic string, all []*planner.Plan) bool {
 	for _, p := range sizesOf(all) {
 		source := topic
 		if before, after, ok := strings.Cut(p.Sink("\x00"), "\x00"); ok {
@@ -60,7 +60,7 @@ func written(topic string, all []*pipeline.Plan) bool {
 	return false
 }
 
-func sizesOf(plans []*pipeline.Plan) (all []*pipeline.Plan) {
+func sizesOf(plans []*planner.Plan) (all []*planner.Plan) {
 	for _, p := range plans {
 		all = append(all, p.Sizes()...)
 	}
@@ -68,7 +68,7 @@ func sizesOf(plans []*pipeline.Plan) (all []*pipeline.Plan) {
 }
 
 // chained reports whether the other plans write everything that p reads.
-func chained(p *pipeline.Plan, all []*pipeline.Plan) bool {
+func chained(p *planner.Plan, all []*planner.Plan) bool {
 	for _, topic := range p.Exact() {
 		if !written(topic, all) {
 			return false
@@ -79,7 +79,7 @@ func chained(p *pipeline.Plan, all []*pipeline.Plan) bool {
 
 // sinks returns the topics that the plans write when they read these topics and
 // each other's sinks.
-func sinks(plans []*pipeline.Plan, topics []string) []string {
+func sinks(plans []*planner.Plan, topics []string) []string {
 	known := slices.Clone(topics)
 	var found []string
 	for i := 0; i < len(known); i++ {

@@ -12,14 +12,15 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/example"
 	"github.com/aggrun/aggrun/internal/arrayfield"
 	"github.com/aggrun/aggrun/internal/exprsyntax"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
+	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // inventFields gives topics the signals of example topics, and the fields that the
 // plans read from them. Topics whose fields are joined in one record have no
 // signals, because their names would clash there.
-func inventFields(plans []*pipeline.Plan, names []string) []example.Topic {
+func inventFields(plans []*planner.Plan, names []string) []example.Topic {
 	var topics []example.Topic
 	for _, name := range names {
 		topic := example.Topic{Name: name, Signals: demoFields}
@@ -48,7 +49,7 @@ func inventFields(plans []*pipeline.Plan, names []string) []example.Topic {
 func splitKey(fields []example.Field) (key, value []example.Field) {
 	for _, f := range fields {
 		var inKey bool
-		if f.Path, inKey = strings.CutPrefix(f.Path, pipeline.InKey); inKey {
+		if f.Path, inKey = strings.CutPrefix(f.Path, stream.InKey); inKey {
 			key = append(key, f)
 		} else {
 			value = append(value, f)
@@ -68,7 +69,7 @@ func wrapped(within string, fields []example.Field) (all []example.Field) {
 		}
 	}
 	for _, f := range fields {
-		path, outer := strings.CutPrefix(f.Path, pipeline.Outer)
+		path, outer := strings.CutPrefix(f.Path, stream.Outer)
 		if f.Path = path; within != "" && !outer {
 			f.Path = within + "." + path
 		}
@@ -80,28 +81,28 @@ func wrapped(within string, fields []example.Field) (all []example.Field) {
 // fieldsOf returns the fields that a plan reads from one of its sources, sorted by
 // path. If a field is read in several forms, the last of these in ranks decides its
 // type, which can be read in the others too.
-func fieldsOf(p *pipeline.Plan, source int) (fields []example.Field) {
+func fieldsOf(p *planner.Plan, source int) (fields []example.Field) {
 	src := p.Spec.Sources[source]
 	rank := map[string]int{}
-	want := func(path string, form pipeline.Form) {
-		if form == pipeline.Entries {
-			path, form = path+".site", pipeline.Text
+	want := func(path string, form stream.Form) {
+		if form == stream.Entries {
+			path, form = path+".site", stream.Text
 		}
-		group := form == pipeline.Key && slices.Contains(p.Spec.GroupBy, cmp.Or(src.Map[path], path))
+		group := form == stream.Key && slices.Contains(p.Spec.GroupBy, cmp.Or(src.Map[path], path))
 		r := slices.IndexFunc(ranks, func(r ranked) bool { return r.form == form && r.group == group })
 		rank[path] = max(rank[path], r)
 	}
 	numbers, booleans := pathsOf(p, source)
 	numbers = append(numbers, p.Listed(source)...)
 	for _, path := range numbers {
-		want(path, pipeline.Number)
+		want(path, stream.Number)
 	}
 	for _, path := range booleans {
-		want(path, pipeline.Boolean)
+		want(path, stream.Boolean)
 	}
 	for path := range src.Map {
 		if !slices.Contains(numbers, path+lastElement) {
-			want(path, pipeline.Key)
+			want(path, stream.Key)
 		}
 	}
 	for _, n := range p.Named(source) {
@@ -127,7 +128,7 @@ const lastElement = "[5]"
 
 // pathsOf returns a path that each item in the fields of a source matches. With source.booleans, each glob with a star
 // also gets a boolean. Every topic already has the numbers that one star takes.
-func pathsOf(p *pipeline.Plan, source int) (numbers, booleans []string) {
+func pathsOf(p *planner.Plan, source int) (numbers, booleans []string) {
 	src := p.Spec.Sources[source]
 	own := "" // It keeps the names of several sources apart.
 	if len(p.Spec.Sources) > 1 {
@@ -188,24 +189,24 @@ func character(found string) string {
 // ranked is a form in which a field is read, and the kind of field that is made for
 // it.
 type ranked struct {
-	form  pipeline.Form
+	form  stream.Form
 	group bool // read by group_by
 	kind  example.Kind
 }
 
 var ranks = []ranked{
-	{pipeline.Key, false, example.Signal},
-	{pipeline.Number, false, example.Signal},
-	{pipeline.Key, true, example.Index},
-	{pipeline.Boolean, false, example.Flag},
-	{pipeline.Text, false, example.Word},
-	{pipeline.Time, false, example.Moment},
+	{stream.Key, false, example.Signal},
+	{stream.Number, false, example.Signal},
+	{stream.Key, true, example.Index},
+	{stream.Boolean, false, example.Flag},
+	{stream.Text, false, example.Word},
+	{stream.Time, false, example.Moment},
 }
 
 // owner returns the source that has a field of which the plan only knows the name.
 // This is the source whose map, derive or fields has the name, or else the first
 // one.
-func owner(p *pipeline.Plan, name string) int {
+func owner(p *planner.Plan, name string) int {
 	return max(0, slices.IndexFunc(p.Spec.Sources, func(s spec.Source) bool {
 		for _, to := range s.Map {
 			if to == name {
@@ -223,7 +224,7 @@ var units = map[spec.TimeUnit]time.Duration{
 }
 
 // literals returns the texts in a plan's expressions.
-func literals(p *pipeline.Plan) (words []string) {
+func literals(p *planner.Plan) (words []string) {
 	for _, e := range p.Expressions() {
 		words = append(words, exprsyntax.Strings(e.Text)...)
 	}

@@ -6,12 +6,12 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/example"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/spec"
 )
 
 func TestInventFields(t *testing.T) {
-	alone, err := pipeline.Compile(spec.Pipeline{
+	alone, err := planner.Compile(spec.Pipeline{
 		Name: "alone", GroupBy: []string{"station", "mount.axis"},
 		Sources: []spec.Source{{
 			Path: "source", Topics: []string{"a"}, Where: `state == "open" && ready && value0 > 1`, Fields: []string{"value*", "temp*", "wave[3]", "grid[0:2]", "az.*", "*.deep.?b", "el.**", "dome[a-c]", "*"},
@@ -21,11 +21,11 @@ func TestInventFields(t *testing.T) {
 		Operations: []string{"mean"},
 		Aggregates: []spec.Named{{Name: "n", Text: "count(speed) + mean(speed) + count_distinct(state)"}},
 		Sink:       spec.Sink{Topic: "out"},
-	}, pipeline.Options{})
+	}, planner.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	together, err := pipeline.Compile(spec.Pipeline{
+	together, err := planner.Compile(spec.Pipeline{
 		Name: "together",
 		Sources: []spec.Source{
 			{Path: "sources[0]", Topics: []string{"b"}, Map: map[string]string{"temperature": "outside"}},
@@ -34,12 +34,12 @@ func TestInventFields(t *testing.T) {
 		Window:     spec.Window{Size: 1e9, Advance: 1e9},
 		Aggregates: []spec.Named{{Name: "n", Text: "mean(inside) - mean(outside) + max(square) + count_if(shut)"}},
 		Sink:       spec.Sink{Topic: "both"},
-	}, pipeline.Options{})
+	}, planner.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	var got []string
-	for _, topic := range inventFields([]*pipeline.Plan{alone, together}, []string{"a", "b", "c"}) {
+	for _, topic := range inventFields([]*planner.Plan{alone, together}, []string{"a", "b", "c"}) {
 		got = append(got, fmt.Sprintf("%s: %d signals", topic.Name, topic.Signals))
 		for _, f := range topic.Fields {
 			got = append(got, fmt.Sprintf("%s %d %v %v", f.Path, f.Kind, f.Words, f.Unit))
@@ -62,15 +62,15 @@ func TestInventArraysAndBooleans(t *testing.T) {
 		t.Helper()
 		source.Path = "source"
 		source.Topics = []string{"a"}
-		plan, err := pipeline.Compile(spec.Pipeline{
+		plan, err := planner.Compile(spec.Pipeline{
 			Name: "p", Sources: []spec.Source{source}, Window: spec.Window{Size: 1e9, Advance: 1e9},
 			Operations: []string{"mean"}, Sink: spec.Sink{Topic: "out"},
-		}, pipeline.Options{})
+		}, planner.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		var got []string
-		for _, field := range inventFields([]*pipeline.Plan{plan}, source.Topics)[0].Fields {
+		for _, field := range inventFields([]*planner.Plan{plan}, source.Topics)[0].Fields {
 			got = append(got, field.Path+map[example.Kind]string{example.Flag: " boolean"}[field.Kind])
 		}
 		if !slices.Equal(got, want) {

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
 func TestArraysInLiveDisplays(t *testing.T) {
@@ -30,7 +30,7 @@ func TestArraysInLiveDisplays(t *testing.T) {
 		b.Reset()
 	}
 	terminal := func() *screen {
-		return &screen{w: &b, plans: []*pipeline.Plan{plan}, size: func() (int, int) { return 80, 24 }}
+		return &screen{w: &b, plans: []*planner.Plan{plan}, size: func() (int, int) { return 80, 24 }}
 	}
 	f(terminal(), "▁ █▄▁ [10.25, null, … 3 more] 10")
 	f(&fields{plan: plan, screen: terminal()}, "load_each ▁ █▄▁ [10.25, null, … 3 more] 10")
@@ -43,7 +43,7 @@ func TestListsAreNotDrawnAsArrays(t *testing.T) {
 	r.Values = []any{0.5, 1.0, 3.0, json.RawMessage("[1,9,5]")}
 	plan := planOf(t, `pipelines: {p: {source: in, window: 1s, aggregates: {ids_each: "collect_list(id, 5)"}, sink: out}}`)
 	var b bytes.Buffer
-	terminal := &screen{w: &b, plans: []*pipeline.Plan{plan}, size: func() (int, int) { return 80, 24 }}
+	terminal := &screen{w: &b, plans: []*planner.Plan{plan}, size: func() (int, int) { return 80, 24 }}
 	err := writeAll(terminal, []results.Record{r})
 	if err != nil || !strings.Contains(b.String(), "IDS EACH") || strings.Contains(b.String(), "█") {
 		t.Errorf("got %v and\n%s", err, &b)

@@ -6,14 +6,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
 // LiveFields is like Live, but gives each field of a result its own line, so that topics with different fields can
 // share one heading. It is made for the demo's own plan, which computes the mean, minimum and maximum without groups.
-func LiveFields(out io.Writer, env func(string) (string, bool), plan *pipeline.Plan, begin time.Time) Display {
-	if v, isScreen := Live(out, env, []*pipeline.Plan{plan}, begin).(*screen); isScreen {
+func LiveFields(out io.Writer, env func(string) (string, bool), plan *planner.Plan, begin time.Time) Display {
+	if v, isScreen := Live(out, env, []*planner.Plan{plan}, begin).(*screen); isScreen {
 		return &fields{w: out, plan: plan, screen: v}
 	}
 	fmt.Fprintln(out, fieldHeading("TIME (UTC)"))
@@ -29,7 +29,7 @@ const (
 // fields shows a line for each field of each topic.
 type fields struct {
 	w      io.Writer
-	plan   *pipeline.Plan
+	plan   *planner.Plan
 	screen *screen // nil if lines are appended to w instead of being drawn in place
 }
 

@@ -9,14 +9,14 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/spec"
 )
 
 const telemetrySpec = `pipelines: {p: {source: "telemetry.*", window: 1s, operations: [mean, min, max]}}`
 
-func planOf(t *testing.T, text string) *pipeline.Plan {
+func planOf(t *testing.T, text string) *planner.Plan {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "spec.yaml")
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -26,7 +26,7 @@ func planOf(t *testing.T, text string) *pipeline.Plan {
 	if err != nil {
 		t.Fatal(err)
 	}
-	plan, err := pipeline.Compile(loaded.Pipelines[0], pipeline.Options{})
+	plan, err := planner.Compile(loaded.Pipelines[0], planner.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

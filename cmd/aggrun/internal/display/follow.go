@@ -14,8 +14,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
 // Display shows results as they come.
@@ -55,7 +55,7 @@ func writeAll(to Display, all []results.Record) error {
 
 // Rows returns a display that prints a line for each result, in a format of results.NewFormatter.
 // oneTopic says that all results are of the same topic.
-func Rows(out io.Writer, format string, plans []*pipeline.Plan, oneTopic bool) Display {
+func Rows(out io.Writer, format string, plans []*planner.Plan, oneTopic bool) Display {
 	return rows{formatter(out, out, format, plans, results.Table{OneTopic: oneTopic})}
 }
 
@@ -68,7 +68,7 @@ type buffered struct {
 func (b buffered) Flush() error { return b.to.Flush() }
 
 // BufferedRows is Rows for results that come faster than single lines can be written.
-func BufferedRows(out io.Writer, format string, plans []*pipeline.Plan) Display {
+func BufferedRows(out io.Writer, format string, plans []*planner.Plan) Display {
 	to := bufio.NewWriterSize(out, 64<<10)
 	f := formatter(to, out, format, plans, results.Table{})
 	if _, isTable := f.(fitter); isTable && terminalOf(out) != nil {
@@ -102,7 +102,7 @@ func (h *held) Flush() error {
 }
 
 // formatter writes lines that fit into out if that is a terminal. A pipe or a file gets all columns in full.
-func formatter(to, out io.Writer, format string, plans []*pipeline.Plan, table results.Table) results.Formatter {
+func formatter(to, out io.Writer, format string, plans []*planner.Plan, table results.Table) results.Formatter {
 	if format != "table" {
 		return results.NewFormatter(format, to, nil, 0)
 	}
@@ -120,14 +120,14 @@ func formatter(to, out io.Writer, format string, plans []*pipeline.Plan, table r
 	}
 	table.Zone = func(sink string) *time.Location { return calendarZone(plans, sink) }
 	f := table.Formatter(to)
-	if table, ok := f.(fitter); ok && slices.ContainsFunc(plans, func(p *pipeline.Plan) bool { return len(p.Spec.Rollups) > 0 }) {
+	if table, ok := f.(fitter); ok && slices.ContainsFunc(plans, func(p *planner.Plan) bool { return len(p.Spec.Rollups) > 0 }) {
 		return bySink{f, table}
 	}
 	return f
 }
 
 // calendarZone returns the zone of the calendar windows in a sink, or nil if it has others.
-func calendarZone(plans []*pipeline.Plan, sink string) *time.Location {
+func calendarZone(plans []*planner.Plan, sink string) *time.Location {
 	for _, p := range plans {
 		if w := p.SizeOf(sink).Spec.Window; p.Writes(sink) && (w.Timezone != nil || w.Unit != "") {
 			return cmp.Or(w.Timezone, time.UTC)

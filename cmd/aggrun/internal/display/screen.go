@@ -15,8 +15,8 @@ import (
 
 	"github.com/aggrun/aggrun/internal/arrayfield"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
 // screen shows the newest results in place: a line for each topic or group, with its last values as
@@ -25,7 +25,7 @@ type screen struct {
 	w      io.Writer
 	size   func() (width, height int)
 	colour bool
-	plans  []*pipeline.Plan
+	plans  []*planner.Plan
 
 	lines []*curve
 	drawn []int // how wide the lines on the terminal are
@@ -50,11 +50,11 @@ const (
 
 // Live returns a screen if out is a terminal that can show it. Otherwise it returns rows, and leaves out
 // results from before begin, since they would fill a log. env looks up environment variables.
-func Live(out io.Writer, env func(string) (string, bool), plans []*pipeline.Plan, begin time.Time) Display {
+func Live(out io.Writer, env func(string) (string, bool), plans []*planner.Plan, begin time.Time) Display {
 	terminal := terminalOf(out)
 	name, _ := env("TERM")
 	if terminal == nil || name == "dumb" || name == "" || runtime.GOOS == "windows" {
-		hops := slices.ContainsFunc(plans, func(p *pipeline.Plan) bool { return p.Spec.Window.Advance < p.Spec.Window.Size })
+		hops := slices.ContainsFunc(plans, func(p *planner.Plan) bool { return p.Spec.Window.Advance < p.Spec.Window.Size })
 		return since{Rows(out, "table", plans, false), begin, hops}
 	}
 	plain, set := env("NO_COLOR")
@@ -124,7 +124,7 @@ func (v *screen) curve(r *results.Record) *curve {
 }
 
 // sizeName tells the lines of a pipeline with rollups apart.
-func sizeName(p *pipeline.Plan, sink string) string {
+func sizeName(p *planner.Plan, sink string) string {
 	if len(p.Spec.Rollups) == 0 {
 		return ""
 	}

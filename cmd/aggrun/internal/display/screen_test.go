@@ -9,8 +9,8 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"github.com/aggrun/aggrun/pipeline"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
 // The live table fits every terminal, whatever its size and the results are.
@@ -55,7 +55,7 @@ func TestNarrowScreenMarksItsCuts(t *testing.T) {
 
 func TestScreenNamesSizes(t *testing.T) {
 	plan := planOf(t, "pipelines: {p: {source: a, window: 1s, rollups: [1mo], operations: [mean]}}")
-	v := &screen{plans: []*pipeline.Plan{plan}}
+	v := &screen{plans: []*planner.Plan{plan}}
 	for sink, want := range map[string]string{"a-aggregated": "1s: a", "a-aggregated-1mo": "1mo: a"} {
 		if got := v.curve(&results.Record{Topic: sink, Key: "a"}).name; got != want {
 			t.Errorf("the line of %s is called %q, want %q", sink, got, want)

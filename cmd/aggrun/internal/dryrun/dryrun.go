@@ -13,14 +13,14 @@ import (
 	"github.com/aggrun/aggrun/functions"
 	"github.com/aggrun/aggrun/internal/groupname"
 	"github.com/aggrun/aggrun/internal/specfields"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // Print prints what a worker would run. Equal specs give equal text, in whatever
 // language they are written.
-func Print(w io.Writer, cfg kafka.Config, plans []*pipeline.Plan) error {
+func Print(w io.Writer, cfg kafka.Config, plans []*planner.Plan) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "brokers\t%s%s\n", orNone(strings.Join(cfg.Brokers, ", ")), by(present(cfg.Cluster.String())))
 	registries := map[string]string{spec.SourceRegistry: "", spec.SinkRegistry: ""}
@@ -53,7 +53,7 @@ func present(text string) []string {
 // line is one fact about a plan.
 type line struct{ name, text string }
 
-func reading(p *pipeline.Plan, cfg kafka.Config) []line {
+func reading(p *planner.Plan, cfg kafka.Config) []line {
 	description, _, _ := strings.Cut(strings.TrimSpace(p.Spec.Description), "\n")
 	lines := []line{
 		{"description", description},
@@ -71,7 +71,7 @@ func reading(p *pipeline.Plan, cfg kafka.Config) []line {
 	return slices.DeleteFunc(lines, func(l line) bool { return l.text == "" })
 }
 
-func readingSource(p *pipeline.Plan, src spec.Source) []line {
+func readingSource(p *planner.Plan, src spec.Source) []line {
 	lines := []line{
 		{"source registry", src.Registry},
 		{"fields within", src.Within},
@@ -99,7 +99,7 @@ func readingSource(p *pipeline.Plan, src spec.Source) []line {
 	return append(lines, expressions(p, src.Path+".derive.", "derive")...)
 }
 
-func computing(p *pipeline.Plan) []line {
+func computing(p *planner.Plan) []line {
 	s := p.Spec
 	lines := []line{
 		{"window", window(s.Window)},
@@ -143,7 +143,7 @@ func computing(p *pipeline.Plan) []line {
 		line{"fingerprint", fingerprint(p.Fingerprint)})
 }
 
-func writing(p *pipeline.Plan) []line {
+func writing(p *planner.Plan) []line {
 	sink := p.Spec.Sink
 	lines := []line{{"sink topics", sink.Topic}}
 	for _, r := range p.Spec.Rollups {
@@ -160,7 +160,7 @@ func writing(p *pipeline.Plan) []line {
 	return append(lines, line{"created with", made(sink)}, line{"record", record(p)}, line{"dead letters", p.DeadLetter()})
 }
 
-func exporting(p *pipeline.Plan, cfg kafka.Config) []line {
+func exporting(p *planner.Plan, cfg kafka.Config) []line {
 	export := p.Spec.Export
 	if !export.Enabled() {
 		return nil
@@ -175,7 +175,7 @@ func exporting(p *pipeline.Plan, cfg kafka.Config) []line {
 
 // expressions returns a line for each expression under a path, with its text and
 // the back end that evaluates it.
-func expressions(p *pipeline.Plan, path, name string) (lines []line) {
+func expressions(p *planner.Plan, path, name string) (lines []line) {
 	for _, e := range p.Expressions() {
 		if rest, ok := strings.CutPrefix(e.Path, path); ok {
 			text := oneLine(e.Text)
@@ -192,7 +192,7 @@ func expressions(p *pipeline.Plan, path, name string) (lines []line) {
 // accumulators describes the state of each window and group. There is a line for
 // the fields of the operations, and one for each argument of an aggregate.
 // Functions that read the same state are joined by +.
-func accumulators(p *pipeline.Plan) []line {
+func accumulators(p *planner.Plan) []line {
 	of := pane(p.Spec.Window)
 	if p.Spec.Window.Kind() == spec.KindSessions {
 		of = "session"

@@ -9,7 +9,8 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/internal/specfields"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -102,7 +103,7 @@ func startText(of spec.Start, flag *spec.Start) string {
 	return specfields.StartText(of)
 }
 
-func fields(p *pipeline.Plan, src spec.Source) string {
+func fields(p *planner.Plan, src spec.Source) string {
 	text := "every numeric field except time and window_size"
 	if len(p.Spec.GroupBy) > 0 || src.Time != nil {
 		text += ", and except the fields of group_by and time"
@@ -139,7 +140,7 @@ func made(sink spec.Sink) string {
 	return text
 }
 
-func record(p *pipeline.Plan) string {
+func record(p *planner.Plan) string {
 	sink, names := p.Spec.Sink, []string{"time", "window_size", "count"}
 	if out, err := p.Output(nil); err == nil {
 		for _, g := range out.Group {
@@ -183,7 +184,7 @@ func record(p *pipeline.Plan) string {
 
 // fingerprint returns a short form of a plan's fingerprint, which is enough to
 // distinguish two plans.
-func fingerprint(f pipeline.Fingerprint) string {
+func fingerprint(f checkpoint.Fingerprint) string {
 	h := fnv.New64a()
 	for _, aspect := range f {
 		fmt.Fprintf(h, "%08x", aspect)

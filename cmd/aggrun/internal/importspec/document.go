@@ -14,7 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -154,7 +154,7 @@ func (v value) settings(known ...string) map[string]value {
 	}
 	for _, key := range slices.Sorted(maps.Keys(all)) {
 		if !slices.Contains(known, key) && all[key].at.Anchor == "" {
-			all[key].note("%s is left out, since kafka-aggregator ignores it%s", key, pipeline.DidYouMean(key, known))
+			all[key].note("%s is left out, since kafka-aggregator ignores it%s", key, planner.DidYouMean(key, known))
 		}
 	}
 	for _, key := range known {

@@ -19,7 +19,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/files/specwriter"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
 // Result is a converted configuration.
@@ -138,7 +138,7 @@ func checkOperation(name string) error {
 	if slices.Contains(operations, name) {
 		return nil
 	}
-	return fmt.Errorf("kafka-aggregator has no operation %q%s; it supports %s", name, pipeline.DidYouMean(name, operations), strings.Join(operations, ", "))
+	return fmt.Errorf("kafka-aggregator has no operation %q%s; it supports %s", name, planner.DidYouMean(name, operations), strings.Join(operations, ", "))
 }
 
 // maxSeconds is far above any window, and within what a duration holds.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline"
+	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
 // Allowance accepts the findings of a code: those of one pipeline, or with "" all.
@@ -20,7 +20,7 @@ func ParseAllowance(text string) (Allowance, error) {
 	a := Allowance{finding.Code(code), name}
 	if _, ok := finding.Lookup(a.Code); !ok {
 		return a, fmt.Errorf("unknown code %q%s; each finding shows its code in brackets, and "+
-			"docs/reference/findings.md lists them all", code, pipeline.DidYouMean(code, finding.Names()))
+			"docs/reference/findings.md lists them all", code, planner.DidYouMean(code, finding.Names()))
 	}
 	switch {
 	case a.Code == finding.InvalidSpec:

@@ -1,15 +1,10 @@
-// Package traits defines what the rest of aggrun has to know about each aggregate function, so that no other package needs
-// a list of their names. The table of functions is public, and these decisions concern only aggrun itself, so they must not
-// become exported fields. A function embeds its Decisions under an unexported name instead, and Of reads them from there:
-//
-//	decisions: traits.Decide(traits.Safe, traits.Added, traits.Rises, traits.Whole) // in the entry of count
-//
-//	if traits.Of(fn).Result == traits.Whole { // in the package that asks
-//
-// The zero value of each trait promises nothing, so a name that is not a function gets the cautious answer.
-package traits
+package functions
 
-// Traits are the decisions about one function.
+// This file defines what the rest of aggrun has to know about each function, so that no other package needs a list of their
+// names.
+
+// Traits are the decisions about one function. The entries of the table write them without keys, so that a new trait cannot be
+// forgotten. The zero value promises nothing, so a name that is not a function gets the cautious answer.
 type Traits struct {
 	Repair  Repair
 	Repeats Repeats
@@ -22,7 +17,7 @@ type Repair int8
 
 const (
 	// NeedsReview is for a function that also depends on earlier windows, as increase does.
-	NeedsReview Repair = iota
+	NeedsReview Repair = iota + 1
 	// Safe is for a function whose result depends on nothing but the rows of its own window.
 	Safe
 )
@@ -70,19 +65,3 @@ const (
 	// a result is known to stay inside the windows of the first.
 	RecordTime
 )
-
-// Decisions holds Traits in a form that a public struct can embed without gaining an exported name.
-type Decisions struct {
-	traits  Traits
-	decided bool // distinguishes a decision for the zero Traits from no decision
-}
-
-// Decide returns the Decisions of a function. It takes every trait, so a new one cannot be forgotten in an entry.
-func Decide(repair Repair, repeats Repeats, trend Trend, result Result) Decisions {
-	return Decisions{traits: Traits{Repair: repair, Repeats: repeats, Trend: trend, Result: result}, decided: true}
-}
-
-func (d Decisions) held() Traits { return d.traits }
-
-// Of returns the traits of a functions.Function.
-func Of(function interface{ held() Traits }) Traits { return function.held() }
