@@ -16,7 +16,7 @@ import (
 const testsField = "tests"
 
 // Data is a value from the tests section of a spec, as JSON and with its position. This package does not interpret
-// tests. Package pipeline/kafka checks and runs them.
+// tests. Package command/spectest checks and runs them.
 type Data struct {
 	// Name is the value's key if it is an entry of a mapping, and otherwise empty.
 	Name string

@@ -15,10 +15,9 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/gctuning"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/planprint"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/progress"
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/command/audit"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -96,14 +95,14 @@ func (o *auditOptions) run(ctx context.Context, s streams) error {
 
 	printer := auditprint.New(s.out, o.output.word)
 	options.Progress = meter.Show
-	options.Report = func(r *auditapi.Result) error {
+	options.Report = func(r *audit.Result) error {
 		if o.output.word == "json" {
 			meter.Clear()
 		}
 		return printer.Result(r)
 	}
 	gctuning.MakeAuditRoom(ctx)
-	summary, err := kafka.Audit(ctx, cfg, plans, options)
+	summary, err := audit.Run(ctx, cfg, plans, options)
 	meter.Clear()
 	if ctx.Err() != nil {
 		return errors.New("the audit was interrupted")
@@ -154,8 +153,8 @@ func (o *auditOptions) selects(w spec.Window) bool {
 }
 
 // options returns what the flags ask of the selected plans.
-func (o *auditOptions) options(plans, all []*planner.Plan) (options auditapi.Options, err error) {
-	options = auditapi.Options{NoDatabase: o.noDatabase, Only: o.only, Topics: o.topics, Selects: o.selects}
+func (o *auditOptions) options(plans, all []*planner.Plan) (options audit.Options, err error) {
+	options = audit.Options{NoDatabase: o.noDatabase, Only: o.only, Topics: o.topics, Selects: o.selects}
 	now := time.Now()
 	if options.From, options.To, err = o.between(plans, now); err != nil {
 		return options, err

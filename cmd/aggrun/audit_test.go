@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/auditprint"
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/pipeline/command/audit"
 )
 
 // This file tests the flags, the exit codes and the printed report of audit, and that its commands can be pasted back.
@@ -103,7 +103,7 @@ func TestEndToEndAuditCommand(t *testing.T) {
 }
 
 // printedAudit returns what audit prints for a summary.
-func printedAudit(t *testing.T, format string, summary *auditapi.Summary) string {
+func printedAudit(t *testing.T, format string, summary *audit.Summary) string {
 	t.Helper()
 	var out strings.Builder
 	if err := auditprint.New(&out, format).Summary(summary); err != nil {
@@ -113,25 +113,25 @@ func printedAudit(t *testing.T, format string, summary *auditapi.Summary) string
 }
 
 func TestPrintedSummaryOfAudit(t *testing.T) {
-	days := &auditapi.Size{
+	days := &audit.Size{
 		Pipeline: "p", Window: "1d", Zone: time.FixedZone("", 3600), Checked: true, From: december(0, 23), To: december(9, 23),
 		NotCompared: []string{"most"}, Notes: []string{"A note."}, Tables: map[string]string{"meter": "abc"},
-		Trusted: []auditapi.Trusted{{Topic: "first"}, {Topic: "hours", To: december(1, 23)}},
+		Trusted: []audit.Trusted{{Topic: "first"}, {Topic: "hours", To: december(1, 23)}},
 	}
-	months := &auditapi.Size{
+	months := &audit.Size{
 		Pipeline: "p", Window: "1mo", Zone: time.UTC, Rejected: map[string]int64{"bad-records": 5}, NotAllowed: []string{"bad-records"},
 	}
-	passed := &auditapi.Summary{Passed: true, Sizes: []*auditapi.Size{days}}
-	failed := &auditapi.Summary{
-		Sizes:    []*auditapi.Size{days, months},
-		Rejected: []auditapi.Rejected{{Pipeline: "p", Offset: 7, Position: "in/0/7", Code: "bad-records", Reason: "no JSON"}},
-		Repairs: []auditapi.Repair{
+	passed := &audit.Summary{Passed: true, Sizes: []*audit.Size{days}}
+	failed := &audit.Summary{
+		Sizes:    []*audit.Size{days, months},
+		Rejected: []audit.Rejected{{Pipeline: "p", Offset: 7, Position: "in/0/7", Code: "bad-records", Reason: "no JSON"}},
+		Repairs: []audit.Repair{
 			{Command: "aggrun backfill --from 1", Review: true, Cautions: []string{"A doubt."}},
 			{Command: "aggrun backfill --from 2", Cautions: []string{"A caution."}},
 		},
 		Withheld: []string{"No backfill is suggested."},
 	}
-	f := func(format string, summary *auditapi.Summary, phrases ...string) {
+	f := func(format string, summary *audit.Summary, phrases ...string) {
 		t.Helper()
 		got := printedAudit(t, format, summary)
 		for _, phrase := range phrases {
@@ -145,7 +145,7 @@ func TestPrintedSummaryOfAudit(t *testing.T) {
 	f("text", failed, "p (1mo): No window was checked", "5 rejected records. To accept that, pass `--allow bad-records`.", "in/0/7: no JSON",
 		"To correct these results:\n  aggrun backfill --from 2\n\nA caution.", "may be right:\n  aggrun backfill --from 1\n    A doubt.",
 		"No backfill is suggested.", "The audit did not pass.")
-	days.Trusted = []auditapi.Trusted{{Topic: "first"}}
+	days.Trusted = []audit.Trusted{{Topic: "first"}}
 	f("text", passed, "has trusted the results in first.")
 	days.Trusted = nil
 	if got := printedAudit(t, "text", passed); strings.Contains(got, "trusted") {

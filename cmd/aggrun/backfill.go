@@ -17,7 +17,8 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/progress"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -98,7 +99,7 @@ func (o *backfillOptions) run(ctx context.Context, s streams) error {
 	}
 	meter := progress.New(s.err)
 	meter.Log = (&logging{level: choice{word: "info"}, format: o.format}).logger(meter)
-	request.Progress = func(p kafka.BackfillProgress) { meter.Show(p.Pipeline, p.Step, p.Done, p.Total) }
+	request.Progress = func(p backfill.Progress) { meter.Show(p.Pipeline, p.Step, p.Done, p.Total) }
 	cfg, err := o.config(s, loaded, plans, all, meter)
 	if err != nil {
 		return err
@@ -107,7 +108,7 @@ func (o *backfillOptions) run(ctx context.Context, s streams) error {
 		return err
 	}
 	gctuning.MakeRoom(ctx)
-	reports, err := kafka.Backfill(ctx, cfg, plans, request)
+	reports, err := supervisor.Backfill(ctx, cfg, plans, request)
 	meter.Clear()
 	for _, r := range reports {
 		printBackfill(s.out, r)
@@ -119,14 +120,14 @@ func (o *backfillOptions) run(ctx context.Context, s streams) error {
 }
 
 // request checks the flags that say what to compute.
-func (o *backfillOptions) request() (r kafka.BackfillRequest, err error) {
+func (o *backfillOptions) request() (r backfill.Request, err error) {
 	switch [3]bool{o.sink != "", o.onlyMissing, o.overwrite} {
 	case [3]bool{0: true}:
-		r.Mode = kafka.BackfillElsewhere
+		r.Mode = backfill.Elsewhere
 	case [3]bool{1: true}:
-		r.Mode = kafka.BackfillOnlyMissing
+		r.Mode = backfill.OnlyMissing
 	case [3]bool{2: true}:
-		r.Mode = kafka.BackfillOverwrite
+		r.Mode = backfill.Overwrite
 	default:
 		return r, errors.New("specify exactly one of --sink (write to another topic), --only-missing (fill gaps in " +
 			"the live sink) or --overwrite (replace results in the live sink)")
@@ -181,14 +182,14 @@ func (f *specs) withSink(plans []*planner.Plan, sink string) ([]*planner.Plan, e
 	return moved, nil
 }
 
-func printBackfill(w io.Writer, r kafka.BackfillReport) {
+func printBackfill(w io.Writer, r backfill.Report) {
 	printComputed(w, r)
 	if r.Withdrawn > 0 {
 		fmt.Fprintf(w, "%s: %s withdrawn\n", r.Pipeline, words.Count(r.Withdrawn, "leftover result"))
 	}
 }
 
-func printComputed(w io.Writer, r kafka.BackfillReport) {
+func printComputed(w io.Writer, r backfill.Report) {
 	if r.From.IsZero() {
 		fmt.Fprintf(w, "%s: %s; 0 results written\n", r.Pipeline, cmp.Or(r.LeftOut, "there are no records in the windows to compute"))
 		return

@@ -20,7 +20,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/tools/documents"
 	"github.com/aggrun/aggrun/pipeline/broker/embedded"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/startup/preflight"
 )
 
 // TestDocuments does what the pages in documents.Played say, in one folder and on one cluster: it
@@ -273,8 +273,10 @@ func TestDocumentedSpecs(t *testing.T) {
 				t.Errorf("%s:%d: %v", p.Path, b.Line, err)
 				continue
 			}
-			for _, f := range kafka.VetExpressions(plans) {
-				t.Errorf("%s:%d: %v", p.Path, b.Line, f)
+			for _, plan := range plans {
+				for _, f := range preflight.ExpressionFindings(plan) {
+					t.Errorf("%s:%d: %v", p.Path, b.Line, f)
+				}
 			}
 		}
 	}

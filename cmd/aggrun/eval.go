@@ -15,19 +15,19 @@ import (
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/display"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
-	"github.com/aggrun/aggrun/internal/commandapi/evalapi"
 	"github.com/aggrun/aggrun/internal/files/csvrecords"
 	"github.com/aggrun/aggrun/internal/files/jsonlines"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/command/eval"
+	"github.com/aggrun/aggrun/pipeline/command/vet"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // evalOptions are the flags of eval.
 type evalOptions struct {
 	specs
-	evalapi.EvalOptions
+	eval.Options
 	time                   string
 	timestamp              flags.When
 	format, decimal, dates choice
@@ -92,7 +92,7 @@ func (o *evalOptions) run(ctx context.Context, s streams, path string) error {
 	if err != nil {
 		return err
 	}
-	s.warn(kafka.Vet(plans), "text")
+	s.warn(vet.Findings(plans), "text")
 	if m := timeFlag.FindStringSubmatch(o.time); m != nil {
 		o.Time = &spec.TimeField{Field: m[1], Unit: cmp.Or(spec.TimeUnit(m[2]), spec.Seconds)}
 	}
@@ -123,7 +123,7 @@ func (o *evalOptions) run(ctx context.Context, s streams, path string) error {
 	o.Result, o.Flush = rows.Write, rows.Flush
 	o.Note = func(e spec.Error) { fmt.Fprintln(s.err, words.Lines(e.Error())) }
 	o.Log = slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{Level: slog.LevelWarn}))
-	return kafka.Eval(ctx, plans, o.EvalOptions)
+	return eval.Run(ctx, plans, o.Options)
 }
 
 // open opens the input; - is standard input.

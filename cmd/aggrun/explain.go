@@ -15,11 +15,10 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/display"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/progress"
-	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/command/explain"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -100,7 +99,7 @@ func (o *explainOptions) run(ctx context.Context, s streams) error {
 	}
 
 	rows := newRowPrinter(s.out, o.output.word, shortenerOf(&plan.Spec, display.IsTerminal(s.out)))
-	report, err := kafka.Explain(ctx, cfg, plan, explainapi.Options{
+	report, err := explain.Run(ctx, cfg, plan, explain.Options{
 		At:     o.at.Time(cmp.Or(plan.Spec.Window.Timezone, time.UTC), time.Now()),
 		Length: length,
 		For:    o.conditions,
@@ -129,7 +128,7 @@ func (o *explainOptions) run(ctx context.Context, s streams) error {
 	if err != nil && ctx.Err() != nil {
 		return errors.New("explain was interrupted, so its rows are incomplete")
 	}
-	if err == nil && slices.ContainsFunc(report.Results, func(r explainapi.Result) bool { return r.Differs }) {
+	if err == nil && slices.ContainsFunc(report.Results, func(r explain.Result) bool { return r.Differs }) {
 		return errNotPassed
 	}
 	return err

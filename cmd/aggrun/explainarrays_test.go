@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
+	"github.com/aggrun/aggrun/pipeline/command/explain"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -46,8 +46,8 @@ func TestExplainAbbreviatesArraysOnlyInTerminals(t *testing.T) {
 		if err := rows.print([]string{column}, []any{json.RawMessage(long)}); err != nil || rows.flush() != nil {
 			t.Fatal(err)
 		}
-		fields := []explainapi.Field{{Name: field, Recomputed: []byte(long), Published: []byte(long)}}
-		printExplained(&out, explainapi.Report{Results: []explainapi.Result{{Fields: fields}}}, shortenerOf(p, inTerminal))
+		fields := []explain.Field{{Name: field, Recomputed: []byte(long), Published: []byte(long)}}
+		printExplained(&out, explain.Report{Results: []explain.Result{{Fields: fields}}}, shortenerOf(p, inTerminal))
 		if strings.Count(out.String(), want) != 3 {
 			t.Errorf("want %.60s three times in:\n%.500s", want, out.String())
 		}

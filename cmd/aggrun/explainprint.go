@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/arrayfield"
-	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
+	"github.com/aggrun/aggrun/pipeline/command/explain"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -146,9 +146,9 @@ func allDigits(x float64) string {
 }
 
 // printExplained prints the number of rows with each outcome, and the results. It prints nothing for an empty report.
-func printExplained(w io.Writer, report explainapi.Report, short shortener) {
+func printExplained(w io.Writer, report explain.Report, short shortener) {
 	var counts []string
-	for _, outcome := range []string{explainapi.Counted, explainapi.Duplicate, explainapi.Filtered, explainapi.Bad, explainapi.Baseline} {
+	for _, outcome := range []string{explain.Counted, explain.Duplicate, explain.Filtered, explain.Bad, explain.Baseline} {
 		if n := report.Rows[outcome]; n > 0 {
 			counts = append(counts, words.Number(n)+" "+outcome)
 		}
@@ -180,8 +180,8 @@ const mostExplainedSinks = 10
 
 // abridged returns the results to print. Of many sinks, these are the ones that differ, and the first of the others that
 // begin with the same note. The summaries count the rest.
-func abridged(all []explainapi.Result) (shown []explainapi.Result, summaries []string) {
-	sinks := slices.CompactFunc(slices.Clone(all), func(a, b explainapi.Result) bool { return a.Sink == b.Sink })
+func abridged(all []explain.Result) (shown []explain.Result, summaries []string) {
+	sinks := slices.CompactFunc(slices.Clone(all), func(a, b explain.Result) bool { return a.Sink == b.Sink })
 	if len(sinks) <= mostExplainedSinks {
 		return all, nil
 	}

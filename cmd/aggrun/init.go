@@ -9,7 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/command/initspec"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -69,7 +69,7 @@ func propose(ctx context.Context, o *inspection, s streams, topic, table string,
 	}
 	// The spec has no file yet, so suggested commands assume the name that the example in the help uses.
 	cfg.Flags = append([]string{"-f", topic + ".yaml"}, connections...)
-	text, left, err := kafka.ProposeExport(ctx, cfg, topic, table)
+	text, left, err := initspec.Run(ctx, cfg, topic, table)
 	if err != nil {
 		return err
 	}

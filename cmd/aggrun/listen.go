@@ -21,6 +21,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/monitor"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -65,7 +66,7 @@ func (l *listening) listen() (net.Listener, error) {
 
 // observed is what is known of the pipelines that run with a configuration.
 type observed struct {
-	monitor *kafka.Monitor
+	monitor *monitor.Monitor
 	history *dashboard.History
 	reloads *dashboard.Reloads
 }

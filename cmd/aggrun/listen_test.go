@@ -19,6 +19,7 @@ import (
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/broker/embedded/testcluster"
 	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/monitor"
 )
 
 // Each command of the stage that runs pipelines also serves metrics. They are read
@@ -201,7 +202,7 @@ pipelines:
 }
 
 // inProcess runs a spec until the test ends.
-func (s *stage) inProcess(path string) *kafka.Monitor {
+func (s *stage) inProcess(path string) *monitor.Monitor {
 	s.t.Helper()
 	o := specs{paths: []string{path}}
 	_, plans, err := o.load()

@@ -14,8 +14,8 @@ import (
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/planprint"
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/command/plan"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
@@ -130,10 +130,10 @@ func (o *planOptions) run(ctx context.Context, s streams) error {
 }
 
 // report reviews the specs. Errors in them are findings, so that each format has them.
-func (o *planOptions) report(ctx context.Context, s streams) (*planapi.Report, error) {
+func (o *planOptions) report(ctx context.Context, s streams) (*plan.Report, error) {
 	loaded, plans, err := o.load()
 	if invalid, ok := errors.AsType[spec.Errors](err); ok {
-		return &planapi.Report{Findings: findingsOf(finding.InvalidSpec, invalid), Unchecked: []string{"everything else, since the specs are invalid"}}, nil
+		return &plan.Report{Findings: findingsOf(finding.InvalidSpec, invalid), Unchecked: []string{"everything else, since the specs are invalid"}}, nil
 	}
 	if err != nil {
 		return nil, err
@@ -159,7 +159,7 @@ func (o *planOptions) report(ctx context.Context, s streams) (*planapi.Report, e
 		return nil, err
 	}
 	base := o.loadBase()
-	report, err := kafka.Preview(ctx, cfg, plans, base.plans, planapi.Options{
+	report, err := plan.Preview(ctx, cfg, plans, base.plans, plan.Options{
 		Offline: o.offline, Schemas: o.schemas, KeepOpen: o.keepOpen, Only: o.only,
 		Based: base.spec != nil, Invalid: base.invalid, Group: o.group.over(cmp.Or(base.spec, loaded)), Registries: cfg.Registries,
 		BaseSchemas: o.baseSchemas, Brief: o.format.word != "json",

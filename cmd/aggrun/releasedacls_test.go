@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/command/acls"
 )
 
 // TestReleasedACLs checks that a user who was granted what a release printed lacks nothing of what aggrun acls prints now.
@@ -16,7 +16,7 @@ func TestReleasedACLs(t *testing.T) {
 		t.Helper()
 		granted := s.parseACLs(s.releasedStages(file))
 		for _, needed := range s.printedACLs(s.spec(s.releasedStages(spec)), flags...) {
-			covers := func(a kafka.ACL) bool {
+			covers := func(a acls.ACL) bool {
 				a.Why = needed.Why
 				return a == needed
 			}

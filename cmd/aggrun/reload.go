@@ -15,6 +15,7 @@ import (
 	"github.com/aggrun/aggrun/dashboard"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -42,7 +43,7 @@ type reloader struct {
 
 // attach makes the Run of cfg reload at each signal, until ctx ends.
 func (r reloader) attach(ctx context.Context, cfg *kafka.Config, signals <-chan os.Signal) {
-	requests, log, monitor := make(chan kafka.Reload), cfg.Log, cfg.Monitor
+	requests, log, monitor := make(chan supervisor.Reload), cfg.Log, cfg.Monitor
 	cfg.Reloads = requests
 	r.specs.flags = nil // its notes are no lines of a log
 	go func() {
@@ -62,7 +63,7 @@ func (r reloader) attach(ctx context.Context, cfg *kafka.Config, signals <-chan 
 	}()
 }
 
-func (r reloader) reload(ctx context.Context, requests chan<- kafka.Reload) error {
+func (r reloader) reload(ctx context.Context, requests chan<- supervisor.Reload) error {
 	loaded, all, err := r.specs.load()
 	if err != nil {
 		return err
@@ -76,7 +77,7 @@ func (r reloader) reload(ctx context.Context, requests chan<- kafka.Reload) erro
 	}
 	answer := make(chan error, 1)
 	select {
-	case requests <- kafka.Reload{Plans: plans, Writers: all, Done: func(err error) { answer <- err }}:
+	case requests <- supervisor.Reload{Plans: plans, Writers: all, Done: func(err error) { answer <- err }}:
 		return <-answer
 	case <-ctx.Done():
 		return ctx.Err()

@@ -15,7 +15,7 @@ import (
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/command/reset"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -97,11 +97,11 @@ func (o *resetOptions) run(ctx context.Context, s streams) error {
 		return err
 	}
 	cfg.Writers = all
-	return kafka.Reset(ctx, cfg, plans, func(list *kafka.ResetList) error { return o.apply(ctx, s, strings.Join(cfg.Brokers, ","), list) })
+	return reset.Run(ctx, cfg, plans, func(list *reset.List) error { return o.apply(ctx, s, strings.Join(cfg.Brokers, ","), list) })
 }
 
 // apply prints a list, and deletes what it names if that is confirmed.
-func (o *resetOptions) apply(ctx context.Context, s streams, brokers string, list *kafka.ResetList) error {
+func (o *resetOptions) apply(ctx context.Context, s streams, brokers string, list *reset.List) error {
 	if o.keepSubjects {
 		list.KeepSubjects()
 	}
@@ -139,13 +139,13 @@ func (o *resetOptions) apply(ctx context.Context, s streams, brokers string, lis
 	}
 	kept := len(list.Items) - len(doomed)
 	fmt.Fprintf(s.err, "deleted %s%s\n", what, textIf(kept > 0, fmt.Sprintf(", and kept %d", kept)))
-	if slices.ContainsFunc(doomed, func(i *kafka.ResetItem) bool { return !i.Plan.Spec.Sink.Create }) {
+	if slices.ContainsFunc(doomed, func(i *reset.Item) bool { return !i.Plan.Spec.Sink.Create }) {
 		fmt.Fprintln(s.err, "note: sink.create is false, so recreate the topics before the next run")
 	}
 	return nil
 }
 
-func printItems(w io.Writer, items []*kafka.ResetItem) error {
+func printItems(w io.Writer, items []*reset.Item) error {
 	if len(items) == 0 {
 		return nil
 	}

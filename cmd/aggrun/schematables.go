@@ -11,14 +11,14 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/command/plan"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 )
 
 // tableSchemas are the flags that only schema tables has.
-type tableSchemas struct{ planapi.MigrationOptions }
+type tableSchemas struct{ plan.MigrationOptions }
 
 func (o *tableSchemas) bind(fs *pflag.FlagSet) {
 	fs.StringVar(&o.Database, "database", "", "for tables: print those of the database `NAME`; required if the specs "+
@@ -30,7 +30,7 @@ func (o *tableSchemas) bind(fs *pflag.FlagSet) {
 }
 
 // isSet reports whether any of the flags is given.
-func (o *tableSchemas) isSet() bool { return o.MigrationOptions != planapi.MigrationOptions{} }
+func (o *tableSchemas) isSet() bool { return o.MigrationOptions != plan.MigrationOptions{} }
 
 func (o *tableSchemas) print(ctx context.Context, s streams, of *inspection) error {
 	loaded, plans, err := of.load()
@@ -50,7 +50,7 @@ func (o *tableSchemas) print(ctx context.Context, s streams, of *inspection) err
 			return err
 		}
 	}
-	sql, err := kafka.PreviewTables(ctx, cfg, plans, options)
+	sql, err := plan.Migration(ctx, cfg, plans, options)
 	if err != nil {
 		return err
 	}

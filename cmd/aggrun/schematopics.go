@@ -11,8 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/command/plan"
 )
 
 // topicSchemas are the flags of schema topics.
@@ -45,7 +44,7 @@ func (o *topicSchemas) download(ctx context.Context, s streams, json bool) error
 	if err != nil {
 		return err
 	}
-	files, err := kafka.PreviewSchemas(ctx, cfg, plans)
+	files, err := plan.SchemaFiles(ctx, cfg, plans)
 	if err != nil {
 		return err
 	}
@@ -66,7 +65,7 @@ func (o *topicSchemas) download(ctx context.Context, s streams, json bool) error
 }
 
 // write saves a file, and removes the one that its topic had in another format.
-func (o *topicSchemas) write(s streams, f planapi.SchemaFile) error {
+func (o *topicSchemas) write(s streams, f plan.SchemaFile) error {
 	path := filepath.Join(o.into, f.Name)
 	if err := os.WriteFile(path, f.Text, 0o666); err != nil {
 		return err

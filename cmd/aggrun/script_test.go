@@ -24,7 +24,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/broker/embedded"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
 )
 
 var update = flag.Bool("update", false, "write what commands print into the scripts")
@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	debug.SetGCPercent(130) // The brokers of the tests that wait for their turn hold about 300 MB, and 1,500 MB are allowed.
 	testsize.Waiting()
 	if os.Getenv("AGGRUN_TEST_BROKERS") == "" { // workers need not wait long for each other
-		timing = kafka.Timing{Heartbeat: 200 * time.Millisecond, Discover: time.Second, MetadataMin: 50 * time.Millisecond, Schema: 100 * time.Millisecond}
+		timing = member.Timing{Heartbeat: 200 * time.Millisecond, Discover: time.Second, MetadataMin: 50 * time.Millisecond, Schema: 100 * time.Millisecond}
 	}
 	programs := map[string]func(){"aggrun": main}
 	for name, tool := range kafkaTools {

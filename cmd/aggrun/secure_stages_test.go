@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/command/acls"
 )
 
 // These tests check what a second stage writes if it lacks a permission to follow its first stage. The stages and the
@@ -40,10 +40,10 @@ func TestEndToEndSecureStageWithAHiddenTopic(t *testing.T) {
 			s.CreateTopic(t, "in-a", 1)
 			s.CreateTopic(t, "in-b", 1)
 			path := s.specOf(hoursByPartition("in-*"), daysFrom("hours"))
-			isPattern := func(a kafka.ACL) bool { return a.Name == s.Prefix+"in-" }
+			isPattern := func(a acls.ACL) bool { return a.Name == s.Prefix+"in-" }
 			s.grant(slices.DeleteFunc(s.printedACLs(path, s.only("days")), isPattern)...)
 			for _, topic := range c.described {
-				s.grant(kafka.ACL{Resource: "topic", Name: s.Prefix + topic, Operation: "Describe"})
+				s.grant(acls.ACL{Resource: "topic", Name: s.Prefix + topic, Operation: "Describe"})
 			}
 
 			s.writeHours("in-a", aprilAt(1, 0), aprilAt(2, 2))

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/command/acls"
 )
 
 // These tests check the permissions that a second stage needs in order to follow its first stage.
@@ -23,16 +23,16 @@ func (s *stage) releasedStages(name string) string {
 	return strings.ReplaceAll(string(text), "MY-", s.Prefix)
 }
 
-func (s *stage) parseACLs(text string) []kafka.ACL {
+func (s *stage) parseACLs(text string) []acls.ACL {
 	s.t.Helper()
-	var printed struct{ ACLs []kafka.ACL }
+	var printed struct{ ACLs []acls.ACL }
 	if err := json.Unmarshal([]byte(text), &printed); err != nil {
 		s.t.Fatal(err)
 	}
 	return printed.ACLs
 }
 
-func (s *stage) printedACLs(path string, flags ...string) []kafka.ACL {
+func (s *stage) printedACLs(path string, flags ...string) []acls.ACL {
 	s.t.Helper()
 	args := append([]string{"acls", "-f", path, "--format", "json", "--principal", "User:aggrun"}, flags...)
 	return s.parseACLs(s.must(args...).stdout)
@@ -42,7 +42,7 @@ func TestACLsOfEarlierStages(t *testing.T) {
 	s := newStage(t)
 	got := s.printedACLs(s.spec(s.releasedStages("spec.yaml")))
 	want := s.parseACLs(s.releasedStages("acls.json"))
-	samePermission := func(a, b kafka.ACL) bool {
+	samePermission := func(a, b acls.ACL) bool {
 		a.Why = b.Why
 		return a == b
 	}
@@ -132,7 +132,7 @@ func TestEndToEndSecureStagesInPlan(t *testing.T) {
 	s := newSecured(t)
 	s.runFirstStage(firstStage(manyShards))
 	path := s.specOf(firstStage(manyShards), secondStage(readsParts, sumOfParts))
-	acls := s.printedACLs(path, "--for", "plan")
-	s.grant(slices.DeleteFunc(acls, func(a kafka.ACL) bool { return a.Name == s.Prefix+"clicks" })...)
+	printed := s.printedACLs(path, "--for", "plan")
+	s.grant(slices.DeleteFunc(printed, func(a acls.ACL) bool { return a.Name == s.Prefix+"clicks" })...)
 	s.login(nil).wantOfStages("note stage-not-followed", path)
 }

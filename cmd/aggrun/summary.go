@@ -11,14 +11,15 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/status"
+	"github.com/aggrun/aggrun/pipeline/worker/monitor"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // summarise prints what happened to the records that were read. A pipeline whose records hold several
 // objects has a second line, for its rows. Counts that only some specs produce are printed if they are not 0.
-func summarise(w io.Writer, reports []kafka.Report) {
+func summarise(w io.Writer, reports []supervisor.Report) {
 	var all engine.Counts
 	for _, r := range reports {
 		all.Add(total(r))
@@ -47,7 +48,7 @@ func summarise(w io.Writer, reports []kafka.Report) {
 }
 
 // tellOpenWindows ends the summary with the windows that the finished pipelines have left for the next run.
-func tellOpenWindows(w io.Writer, monitor *kafka.Monitor) {
+func tellOpenWindows(w io.Writer, monitor *monitor.Monitor) {
 	anyOpen := false
 	for _, p := range monitor.Pipelines() {
 		if p.State != status.Finished {

@@ -11,13 +11,13 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 func TestSummaryOfRecordsAndRows(t *testing.T) {
 	counts := engine.Counts{Aggregated: 5, Bad: 3, Filtered: 2, Deleted: 2, Other: 3, Tombstones: 1, Further: 7, Extra: engine.Outcomes{Aggregated: 4, Bad: 2, Deleted: 1}}
 	var got strings.Builder
-	summarise(&got, []kafka.Report{{Pipeline: "p", Counts: map[stream.Partition]engine.Counts{{}: counts}, Results: 1}})
+	summarise(&got, []supervisor.Report{{Pipeline: "p", Counts: map[stream.Partition]engine.Counts{{}: counts}, Results: 1}})
 	const want = "" +
 		"  pipeline  aggregated  late  skipped  dead letters  other  results  deleted  tombstones\n" +
 		"         p           1     0        0             1      2        1        1           1\n" +

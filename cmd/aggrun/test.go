@@ -7,14 +7,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/aggrun/aggrun/internal/commandapi/testapi"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/command/spectest"
+	"github.com/aggrun/aggrun/pipeline/command/vet"
 )
 
 // testOptions are the flags of test.
 type testOptions struct {
 	specs
-	testapi.TestOptions
+	spectest.Options
 	pattern string
 	format  choice
 }
@@ -67,9 +67,9 @@ func (o *testOptions) run(ctx context.Context, s streams) (err error) {
 	if err != nil {
 		return err
 	}
-	s.warn(kafka.Vet(plans), o.format.word)
+	s.warn(vet.Findings(plans), o.format.word)
 	report := &testPrinter{To: s.out, GitHub: o.format.word == "github"}
-	if err := kafka.RunTests(ctx, plans, loaded.Tests, o.TestOptions, report.Add); err != nil {
+	if err := spectest.Run(ctx, plans, loaded.Tests, o.Options, report.Add); err != nil {
 		return err
 	}
 	if report.End(); report.Failed > 0 {

@@ -5,9 +5,9 @@ import (
 	"io"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/planprint"
-	"github.com/aggrun/aggrun/internal/commandapi/testapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/command/spectest"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -22,7 +22,7 @@ type testPrinter struct {
 const mostFailures = 20
 
 // Add prints the outcome of a test.
-func (t *testPrinter) Add(r testapi.TestResult) {
+func (t *testPrinter) Add(r spectest.Result) {
 	if r.Updated != "" {
 		t.line("wrote " + r.Updated)
 	}

@@ -9,8 +9,9 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/planprint"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/command/spectest"
+	"github.com/aggrun/aggrun/pipeline/command/vet"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -58,7 +59,7 @@ func (f *specs) vet() (warnings []finding.Finding, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return kafka.Vet(plans), slices.Concat(patternSinks(plans), kafka.VetTests(plans, s.Tests)).Err()
+	return vet.Findings(plans), slices.Concat(patternSinks(plans), spectest.Vet(plans, s.Tests)).Err()
 }
 
 // warn prints findings to standard error, or as annotations if the format is github.

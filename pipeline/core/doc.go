@@ -4,6 +4,7 @@
 // with engine.
 //
 //   - planner compiles a spec to a plan.
+//   - expression implements the expression language and its scalar functions.
 //   - engine runs a plan. It takes batches of rows, and returns commits with the results of closed windows.
 //   - windows holds the open windows and computes their results. Its subpackages add session windows, spans and the
 //     series state, or carry.

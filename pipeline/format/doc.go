@@ -3,8 +3,9 @@
 // Begin with the type Format in format.go.
 //
 // Each format is a package below this one: avro, protobuf, jsonschema, plainjson, influx, otlp and text. The package
-// formats, in the same folder, has the table that lists them. Callers such as pipeline/format/records and the checks look a format up
-// in that table, so they need no change when one is added.
+// formats, in the same folder, has the table that lists them. Package records connects the formats to Kafka records, and
+// registry to schema registries. These and the checks look a format up in that table, so they need no change when one is
+// added.
 //
 // # Adding a format
 //

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/command/vet"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
@@ -74,7 +74,7 @@ func TestVetSchemaFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		text := fmt.Sprintf("pipelines: {p: {window: 1s, operations: mean,\n  source: {topics: m, format: {type: avro, schema: %q}}}}", file)
-		errs := kafka.VetSchemaFiles([]*planner.Plan{testkit.Parsed(t, text)})
+		errs := vet.SchemaFiles([]*planner.Plan{testkit.Parsed(t, text)})
 		if len(errs) != want || want > 0 && (errs[0].Pos.Line != 2 || !strings.Contains(errs[0].Msg, "doubel")) {
 			t.Errorf("%s: got %v", schema, errs)
 		}

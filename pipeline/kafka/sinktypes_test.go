@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 )
 
 // typedDays takes further settings of the sink and of the pipeline.
@@ -30,7 +31,7 @@ func TestUnfitValueWarnsOnlyItsResultUntilABackfillFixesIt(t *testing.T) {
 		w.WantWarnings("out-updates", want...)
 
 		// The same spec gives the same digests and warnings, so the updates topic needs no revision.
-		overwrite := kafka.BackfillRequest{Mode: kafka.BackfillOverwrite}
+		overwrite := backfill.Request{Mode: backfill.Overwrite}
 		before := len(w.InOrder("out-updates"))
 		program.MustBackfill(w, asLong, overwrite)
 		w.WantWarnings("out", want...)

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 )
 
 func TestRecordsWaitForTheirSpans(t *testing.T) {
@@ -157,7 +157,7 @@ func TestEmptySpanIsNoSignOfARecreatedTopic(t *testing.T) {
 		w.Declare("dry", -9000, -8000, -7000)
 		w.Declare("a", -10, 30, 40)
 		program.MustRun(w.World, text)
-		program.MustBackfill(w.World, strings.Replace(text, "sum(x)", "'max(x) ?? 0'", 1), kafka.BackfillRequest{Mode: kafka.BackfillOverwrite})
+		program.MustBackfill(w.World, strings.Replace(text, "sum(x)", "'max(x) ?? 0'", 1), backfill.Request{Mode: backfill.Overwrite})
 		w.Want(`["a"] 4`, `["a"] 7`, `["dry"] 0`, `["dry"] null`)
 	})
 }

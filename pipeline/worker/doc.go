@@ -1,5 +1,5 @@
-// Package worker holds the packages that run a plan on Kafka, by carrying out what the core decides. Package
-// pipeline/kafka is their public face. Begin with supervisor for how a pipeline starts and restarts, and with member for
+// Package worker holds the packages that run a plan on Kafka, by carrying out what the core decides. Begin
+// with supervisor for how a pipeline starts and restarts, and with member for
 // how records are read and results are committed.
 //
 //   - supervisor prepares pipelines, runs their memberships and backfills, restarts them after errors, and applies reloads.

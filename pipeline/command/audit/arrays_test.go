@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/pipeline/command/audit"
 )
 
 // This file has the cases for the results of [:]. Most records of an auditStage have no array, so most windows have null in
@@ -92,7 +92,7 @@ func TestEndToEndAuditArraysInAnotherFormat(t *testing.T) {
 			}
 			report := s.wantDiffering(element)
 			s.wantPhrases(report, "aggrun backfill")
-			if got := report.results[0]; auditapi.ByPath(got.Source)[element] != "7.25" || auditapi.ByPath(got.Kafka)[element] != "8.25" {
+			if got := report.results[0]; audit.ByPath(got.Source)[element] != "7.25" || audit.ByPath(got.Kafka)[element] != "8.25" {
 				s.T.Errorf("want 7.25 from the source and 8.25 in Kafka for %s, got %+v", element, got)
 			}
 		}

@@ -25,72 +25,82 @@ package audit
 
 import (
 	"context"
-	"log/slog"
 	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
-	"github.com/aggrun/aggrun/internal/report/advice"
+	"github.com/aggrun/aggrun/internal/inquiry"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/broker/guard"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/export/postgres"
-	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
-
-// Request is what Run needs.
-type Request struct {
-	auditapi.Options
-	// Loaded has a plan for each window size of each pipeline of the specs, with earlier stages first.
-	Loaded []*planner.Plan
-	// Pipelines has the names of those to audit, if Selects has one of their sizes or a later stage reads one.
-	Pipelines []string
-	// Reads reports whether the audit covers a source topic of one of them. If it is nil, it covers all.
-	Reads   func(pipeline, topic string) bool
-	Cluster *cluster.Client
-	Log     *slog.Logger
-	// Prepare checks one of Loaded against the cluster.
-	Prepare func(context.Context, *planner.Plan) (backfill.DrySource, error)
-	// Commands builds the commands for one of Loaded.
-	Commands     func(*planner.Plan) advice.Commands
-	CompleteFrom *time.Time
-	// Patience is how long to wait for a revision, or for an export that does not advance.
-	Patience time.Duration
-}
 
 // audit is one call of Run.
 type audit struct {
-	Request
-	summary   auditapi.Summary
+	Options
+	*supervisor.Inspector
+	// loaded has a plan for each window size of each pipeline of the specs, with earlier stages first.
+	loaded []*planner.Plan
+	// pipelines has the names of those to audit, if Selects has one of their sizes or a later stage reads one.
+	pipelines []string
+	// patience is how long to wait for a revision, or for an export that does not advance.
+	patience time.Duration
+
+	summary   Summary
 	databases postgres.Pools
 	// backfills has what each pipeline needs, by its name and by the sink of any one window size.
 	backfills map[string]map[string]*neededBackfill
 	topics    []string          // those of the cluster when the audit began, sorted
 	marks     cluster.HighMarks // of the source partitions, at the same moment
 	chains    chains
-	// scopes has an entry for each of Loaded that is audited, and audited has one for each sink whose audit has begun.
+	// scopes has an entry for each of loaded that is audited, and audited has one for each sink whose audit has begun.
 	scopes   map[*planner.Plan]*scope
 	audited  map[sinkOfSize]*asInput
-	isListed map[auditapi.Rejected]bool // Rollups reject the same records.
+	isListed map[Rejected]bool // Rollups reject the same records.
 }
 
-// Run audits the pipelines. An error means that it could not finish.
-func Run(ctx context.Context, request Request) (*auditapi.Summary, error) {
+// Run audits the plans, and writes nothing. An error means that it could not finish.
+func Run(ctx context.Context, cfg supervisor.Config, plans []*planner.Plan, o Options) (_ *Summary, err error) {
+	if plans, err = withEarlierStages(plans, cfg.Writers, o.Only); err != nil {
+		return nil, err
+	}
+	in, err := supervisor.Inspect(ctx, cfg, plans)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	defer guard.Recover(in.Config.Log, &err) // A panic would exit with 2, which means that the audit has finished.
+	if plans, err = in.Config.SelectTopics(ctx, o.Topics, plans); err != nil {
+		return nil, in.Config.Explain(err)
+	}
 	a := &audit{
-		Request:   request,
-		summary:   auditapi.Summary{Began: time.Now().UTC(), From: request.From.UTC(), To: request.To.UTC(), Topics: request.Topics},
+		Options:   o,
+		Inspector: in,
+		loaded:    in.LoadedSizes(),
+		patience:  in.Config.Timing.Transaction / 3,
+		summary:   Summary{Began: time.Now().UTC(), From: o.From.UTC(), To: o.To.UTC(), Topics: o.Topics},
 		backfills: map[string]map[string]*neededBackfill{},
 		marks:     cluster.HighMarks{},
-		chains:    findChains(request.Loaded, time.Now()),
 		scopes:    map[*planner.Plan]*scope{},
 		audited:   map[sinkOfSize]*asInput{},
-		isListed:  map[auditapi.Rejected]bool{},
+		isListed:  map[Rejected]bool{},
 	}
 	defer a.databases.Close()
+	a.chains = findChains(a.loaded, time.Now())
+	for _, p := range plans {
+		a.pipelines = append(a.pipelines, p.Spec.Name)
+	}
+	summary, err := a.run(inquiry.Join(ctx))
+	return summary, in.Config.Explain(err)
+}
+
+func (a *audit) run(ctx context.Context) (*Summary, error) {
 	a.markSources(ctx)
 	if err := a.findScopes(ctx); err != nil {
 		return nil, err
 	}
-	for _, plan := range a.Loaded {
+	for _, plan := range a.loaded {
 		if a.scopes[plan] == nil {
 			continue
 		}
@@ -107,10 +117,10 @@ func Run(ctx context.Context, request Request) (*auditapi.Summary, error) {
 	return &a.summary, nil
 }
 
-func fails(s *auditapi.Size) bool { return !s.Checked || hasFindings(s) }
+func fails(s *Size) bool { return !s.Checked || hasFindings(s) }
 
-func hasFindings(s *auditapi.Size) bool {
-	hasUnequal := slices.ContainsFunc(s.Sinks, func(sink *auditapi.Sink) bool { return sink.Unequal() > 0 })
+func hasFindings(s *Size) bool {
+	hasUnequal := slices.ContainsFunc(s.Sinks, func(sink *Sink) bool { return sink.Unequal() > 0 })
 	return hasUnequal || len(s.NotAllowed) > 0
 }
 
@@ -123,7 +133,7 @@ func (a *audit) await(ctx context.Context, isDone func(context.Context) (bool, e
 		if done, err := isDone(ctx); done || err != nil {
 			return err
 		}
-		if err := cluster.Pause(ctx, a.Patience/pollsPerPatience); err != nil {
+		if err := cluster.Pause(ctx, a.patience/pollsPerPatience); err != nil {
 			return err
 		}
 	}

@@ -22,13 +22,13 @@ import (
 // The list says what is known to be safe, and whatever is not on it needs a review. Every member of the chain has to have
 // safe settings and plain links, and the windows concerned have to be confirmed and free of risks.
 
-// sinkOfSize is a sink of one of Loaded.
+// sinkOfSize is a sink of one of loaded.
 type sinkOfSize struct {
 	plan *planner.Plan
 	name string
 }
 
-// link says that one of Loaded reads the sink or the updates topic of another.
+// link says that one of loaded reads the sink or the updates topic of another.
 type link struct {
 	stages.Link
 	from, to sinkOfSize // to is zero if the topic declares the spans of the reader
@@ -37,7 +37,7 @@ type link struct {
 
 func (l link) readsUpdates() bool { return l.Topic != l.from.name }
 
-// chains has the links between all of Loaded, whether they are selected or not.
+// chains has the links between all of loaded, whether they are selected or not.
 type chains struct {
 	linksTo map[*planner.Plan][]link
 	// reactions has the links along which a backfill of each sink reaches a live worker.

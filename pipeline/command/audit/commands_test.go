@@ -6,13 +6,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/pipeline/command/audit"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
 
-// This file runs workers, backfills and audits through pipeline/kafka. A repair is a command line, so the tests write all
+// This file runs workers, backfills and audits. A repair is a command line, so the tests write all
 // their options as flags too. The real flags, the printed report and the exit codes are tested in cmd/aggrun.
 
 // arguments has the values of each flag, by its name without dashes.
@@ -127,10 +129,10 @@ func (s *auditStage) tryBackfill(flags string) error {
 	if !c.has("overwrite") {
 		s.T.Fatalf("the backfill lacks --overwrite: %s", flags)
 	}
-	_, err := kafka.Backfill(s.Context(), c.cfg, c.plans, kafka.BackfillRequest{
+	_, err := supervisor.Backfill(s.Context(), c.cfg, c.plans, backfill.Request{
 		From:     s.timeIn(c, "from"),
 		To:       cmp.Or(s.timeIn(c, "to"), time.Now()),
-		Mode:     kafka.BackfillOverwrite,
+		Mode:     backfill.Overwrite,
 		Withdraw: c.has("withdraw"),
 		Topics:   c.list("topic"),
 	})
@@ -138,10 +140,10 @@ func (s *auditStage) tryBackfill(flags string) error {
 }
 
 // runRepair runs a backfill that an audit has suggested.
-func (s *auditStage) runRepair(repair auditapi.Repair) {
+func (s *auditStage) runRepair(repair audit.Repair) {
 	s.T.Helper()
 	flags, isBackfill := strings.CutPrefix(repair.Command, "aggrun backfill ")
-	if !isBackfill || repair.Kind != auditapi.Shell {
+	if !isBackfill || repair.Kind != audit.Shell {
 		s.T.Fatalf("%+v is no backfill", repair)
 	}
 	s.backfill(flags)
@@ -150,8 +152,8 @@ func (s *auditStage) runRepair(repair auditapi.Repair) {
 // auditReport is all that an audit has reported.
 type auditReport struct {
 	flags   string
-	Summary *auditapi.Summary // nil after an error
-	results []*auditapi.Result
+	Summary *audit.Summary // nil after an error
+	results []*audit.Result
 	text    string // the error, or else the result of facts
 }
 
@@ -173,7 +175,7 @@ func (s *auditStage) ask(want outcome, flags string) auditReport {
 		return !slices.ContainsFunc(plan.Sizes(), func(size *planner.Plan) bool { return selects(size.Spec.Window) })
 	})
 	report := auditReport{flags: flags}
-	summary, err := kafka.Audit(s.Context(), c.cfg, c.plans, auditapi.Options{
+	summary, err := audit.Run(s.Context(), c.cfg, c.plans, audit.Options{
 		From:       s.timeIn(c, "from"),
 		To:         s.timeIn(c, "to"),
 		NoDatabase: c.has("no-database"),
@@ -184,7 +186,7 @@ func (s *auditStage) ask(want outcome, flags string) auditReport {
 			return slices.Contains(c.list("allow"), code) || slices.Contains(c.list("allow"), code+":"+pipeline)
 		},
 		Progress: func(string, string, int64, int64) {},
-		Report: func(r *auditapi.Result) error {
+		Report: func(r *audit.Result) error {
 			report.results = append(report.results, r)
 			return nil
 		},

@@ -6,7 +6,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/command/published"
 	"github.com/aggrun/aggrun/pipeline/core/decision"
@@ -97,7 +96,7 @@ func (s *size) compareRecords(ctx context.Context, c *comparison) error {
 	}
 	s.acceptOptionalWarnings(c, cluster.WarningsOf(c.stored))
 	if s.differInWarnings(c.Warnings, cluster.WarningsOf(c.stored)) {
-		c.inKafka = append(c.inKafka, auditapi.WarningsField)
+		c.inKafka = append(c.inKafka, WarningsField)
 	}
 	return nil
 }

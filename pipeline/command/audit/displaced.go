@@ -3,7 +3,6 @@ package audit
 import (
 	"context"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
@@ -21,8 +20,8 @@ type extraResult struct {
 }
 
 // assessLeftover is for a stored result with some number of records, which the source does not yield.
-func (s *size) assessLeftover(r *stream.Result, count int64, verdict auditapi.Verdict) {
-	if s.plan.Spec.Having == "" || verdict == auditapi.Unchecked {
+func (s *size) assessLeftover(r *stream.Result, count int64, verdict Verdict) {
+	if s.plan.Spec.Having == "" || verdict == Unchecked {
 		s.assessLowerCount(r)
 		return
 	}

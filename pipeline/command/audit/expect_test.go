@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/pipeline/command/audit"
 )
 
 // This file checks the report of an audit.
@@ -41,14 +41,14 @@ func (r auditReport) facts() string {
 	return strings.Join(append(lines, r.Summary.Withheld...), "\n") + "\n"
 }
 
-func factsOfSize(size *auditapi.Size) []string {
+func factsOfSize(size *audit.Size) []string {
 	lines := slices.Clone(size.Notes)
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	bound := func(at time.Time, ifZero string) string {
 		if at.IsZero() {
 			return ifZero
 		}
-		return auditapi.TimeText(at.In(size.Zone))
+		return audit.TimeText(at.In(size.Zone))
 	}
 	for _, sink := range size.Sinks {
 		add("%s: %d equal, %d different, %d missing, %d extra, %d unchecked",
@@ -79,7 +79,7 @@ func factsOfSize(size *auditapi.Size) []string {
 
 // brief returns a text such as "MY-1d 2 a different 124/24". That is the sink, the day, the group, the verdict, the totals
 // of the source and of Kafka, and any warnings. A period has its bounds, as in "MY-1d 1-3 unchecked".
-func brief(r *auditapi.Result) string {
+func brief(r *audit.Result) string {
 	if r.Group == nil {
 		return fmt.Sprintf("%s %d-%d %s", r.Sink, r.Start.Day(), r.End.Day(), r.Verdict)
 	}
@@ -87,7 +87,7 @@ func brief(r *auditapi.Result) string {
 	for _, value := range r.Group {
 		parts = append(parts, strings.Trim(value.JSON, `"`))
 	}
-	total := func(values auditapi.Values) string { return cmp.Or(auditapi.ByPath(values)["total"], "-") }
+	total := func(values audit.Values) string { return cmp.Or(audit.ByPath(values)["total"], "-") }
 	parts = append(parts, string(r.Verdict), total(r.Source)+"/"+total(r.Kafka))
 	return strings.Join(append(parts, r.Warnings...), " ")
 }
@@ -122,7 +122,7 @@ func (s *auditStage) finds(end outcome, flags string, equal int, want ...string)
 	s.T.Helper()
 	report := s.ask(end, flags)
 	var got []string
-	var reported, counted auditapi.Sink
+	var reported, counted audit.Sink
 	for _, result := range report.results {
 		got = append(got, strings.TrimPrefix(brief(result), s.Prefix))
 		*reported.Count(result.Verdict)++
@@ -130,7 +130,7 @@ func (s *auditStage) finds(end outcome, flags string, equal int, want ...string)
 	reported.Equal = int64(equal)
 	for _, size := range report.Summary.Sizes {
 		for _, sink := range size.Sinks {
-			for _, verdict := range []auditapi.Verdict{auditapi.Equal, auditapi.Different, auditapi.Missing, auditapi.Extra, auditapi.Unchecked} {
+			for _, verdict := range []audit.Verdict{audit.Equal, audit.Different, audit.Missing, audit.Extra, audit.Unchecked} {
 				*counted.Count(verdict) += *sink.Count(verdict)
 			}
 		}

@@ -19,7 +19,7 @@ import (
 func (s *size) findFormerSinks(ctx context.Context, t *storedTable) error {
 	exported, err := s.tables.database.ExportedSinks(ctx, t.Table, t.Group)
 	t.FormerSinks = slices.DeleteFunc(exported, func(sink string) bool {
-		return slices.ContainsFunc(s.Loaded, func(size *planner.Plan) bool { return size.Writes(sink) })
+		return slices.ContainsFunc(s.loaded, func(size *planner.Plan) bool { return size.Writes(sink) })
 	})
 	return err
 }
@@ -45,7 +45,7 @@ func (s *size) judgeFormerRow(ctx context.Context, t *storedTable, found *row) e
 
 // sizeOfRow returns the size of the pipeline that has the window of a row, or else its first size.
 func (s *size) sizeOfRow(r *row) *planner.Plan {
-	sizes := slices.DeleteFunc(slices.Clone(s.Loaded), func(size *planner.Plan) bool { return size.Spec.Name != s.plan.Spec.Name })
+	sizes := slices.DeleteFunc(slices.Clone(s.loaded), func(size *planner.Plan) bool { return size.Spec.Name != s.plan.Spec.Name })
 	i := slices.IndexFunc(sizes, func(size *planner.Plan) bool { return size.StartOf(r.End) == r.Start })
 	return sizes[max(i, 0)]
 }

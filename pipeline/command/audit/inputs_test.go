@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/pipeline/command/audit"
 )
 
 // This file tests which repairs of a later stage need a review for the sake of its inputs.
@@ -140,7 +140,7 @@ func TestAuditOfInputsThatReachIntoOtherWindows(t *testing.T) {
 		backfillTests(s, "2025-12-06", "2025-12-10")
 		s.add(6, "a")
 		report := s.ask(fails, "--from 2025-12-04T00:00:00Z --to "+december(lastDay+1, 0).Format(time.RFC3339))
-		isReviewOfLast := func(r auditapi.Repair) bool { return r.Review && strings.Contains(r.Command, "--only "+s.Prefix+"all") }
+		isReviewOfLast := func(r audit.Repair) bool { return r.Review && strings.Contains(r.Command, "--only "+s.Prefix+"all") }
 		if !slices.ContainsFunc(report.Summary.Repairs, isReviewOfLast) {
 			s.T.Errorf("the repair of the last stage needs a review:\n%s", report.text)
 		}

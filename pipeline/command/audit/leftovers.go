@@ -9,7 +9,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/pipeline/command/published"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
@@ -98,11 +97,11 @@ func (s *size) concludeOfLeftover(c *comparison) conclusion {
 	case c.Start <= c.sink.lastEstimatedStart:
 		return s.lost(c, s.reasonEstimated())
 	case c.sink.needed.cannotWithdraw:
-		return conclusion{verdict: auditapi.Extra, reason: "No backfill can remove the result, because " + whyNoWithdrawal +
+		return conclusion{verdict: Extra, reason: "No backfill can remove the result, because " + whyNoWithdrawal +
 			". Remove it from downstream systems yourself."}
 	}
 	s.needBackfill(c.sink, boundsOf(c.Result)).withdraws = true
-	return conclusion{verdict: auditapi.Extra}
+	return conclusion{verdict: Extra}
 }
 
 // judgeLeftoverRow judges a row of which Kafka has no version.
@@ -148,5 +147,5 @@ func (s *size) recordExtraRow(ctx context.Context, c *comparison, reason string)
 	if c.row.hasStatus(stream.Partial) {
 		reason = cmp.Or(reason, reasonPartial)
 	}
-	return s.record(ctx, c, conclusion{verdict: auditapi.Extra, reason: reason})
+	return s.record(ctx, c, conclusion{verdict: Extra, reason: reason})
 }

@@ -21,7 +21,7 @@ import (
 type neededBackfill struct {
 	// topic selects the sink as a value of --topic.
 	topic string
-	// computed has the range within which the sink's windows have been computed, for each of Loaded that has one.
+	// computed has the range within which the sink's windows have been computed, for each of loaded that has one.
 	computed map[*planner.Plan]engine.Gap
 	// wrong has the periods that a backfill has to cover in one piece, each of which is a window or encloses one.
 	wrong   map[engine.Gap]*change
@@ -46,13 +46,13 @@ type change struct {
 	withdraws bool
 }
 
-// backfillOf returns what is known about the sinks of a source topic in one of Loaded.
+// backfillOf returns what is known about the sinks of a source topic in one of loaded.
 func (a *audit) backfillOf(plan *planner.Plan, topic string) *neededBackfill {
 	name := plan.Spec.Name
 	if a.backfills[name] == nil {
 		a.backfills[name] = map[string]*neededBackfill{}
 	}
-	firstSize := a.Loaded[slices.IndexFunc(a.Loaded, func(size *planner.Plan) bool { return size.Spec.Name == name })]
+	firstSize := a.loaded[slices.IndexFunc(a.loaded, func(size *planner.Plan) bool { return size.Spec.Name == name })]
 	sink := firstSize.Sink(topic)
 	if a.backfills[name][sink] == nil {
 		a.backfills[name][sink] = &neededBackfill{
@@ -68,7 +68,7 @@ func (a *audit) backfillOf(plan *planner.Plan, topic string) *neededBackfill {
 // sourceOf returns a source topic of an earlier stage's sink, or "" if it has none.
 func (a *audit) sourceOf(link stages.Link) string {
 	for _, topic := range append(link.Writer.Exact(), a.topics...) {
-		if link.Writer.Sink(topic) == link.Topic && link.Writer.Matches(topic, a.Loaded) {
+		if link.Writer.Sink(topic) == link.Topic && link.Writer.Matches(topic, a.loaded) {
 			return topic
 		}
 	}

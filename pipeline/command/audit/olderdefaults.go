@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
 
@@ -25,7 +24,7 @@ func (s *size) mayDifferByDefaults(c *comparison, storedCount int64) bool {
 	}
 
 	// The records of other groups change a rank, and an earlier stage can replace an input without changing the count.
-	isOwnValue := func(field string) bool { return field != auditapi.WarningsField && field != s.plan.RankField() }
+	isOwnValue := func(field string) bool { return field != WarningsField && field != s.plan.RankField() }
 	hasOtherValues := c.Count == storedCount && slices.ContainsFunc(c.inKafka, isOwnValue)
 	isSmallSample := c.Count <= mostOfSmallSample && s.dependsOnSmallSamples()
 	return hasOtherValues && (isSmallSample || !s.dry.HasReplacedInputs(c.Result))

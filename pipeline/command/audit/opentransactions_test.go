@@ -6,9 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
-	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/command/audit"
+	"github.com/aggrun/aggrun/pipeline/command/explain"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
@@ -98,7 +97,7 @@ func TestAuditBesideOpenTransactions(t *testing.T) {
 			t.Errorf("the audit has waited for %v, want 15 minutes for both sizes together", waited)
 		}
 		for _, size := range summary.Sizes {
-			if got := *size.Sinks[0]; summary.Passed || got != (auditapi.Sink{Sink: got.Sink, Unchecked: 1}) {
+			if got := *size.Sinks[0]; summary.Passed || got != (audit.Sink{Sink: got.Sink, Unchecked: 1}) {
 				t.Errorf("got %+v, want an unchecked sink", got)
 			}
 		}
@@ -109,14 +108,14 @@ func TestAuditBesideOpenTransactions(t *testing.T) {
 		cfg.Registries = nil
 		var notes string
 		began := time.Now()
-		report, err := kafka.Explain(t.Context(), cfg, testkit.Parsed(t, text).Sizes()[0], explainapi.Options{
+		report, err := explain.Run(t.Context(), cfg, testkit.Parsed(t, text).Sizes()[0], explain.Options{
 			At:       world.OnApril(1, 0),
 			Row:      func([]string, []any) error { return nil },
 			Note:     func(text string) { notes += text },
 			Progress: func(string, int64, int64) {},
 		})
 		waited := time.Since(began)
-		if err != nil || report.Rows[explainapi.Counted] != 1 || !strings.Contains(notes, "t1/0") || waited < 10*time.Second || waited > 20*time.Second {
+		if err != nil || report.Rows[explain.Counted] != 1 || !strings.Contains(notes, "t1/0") || waited < 10*time.Second || waited > 20*time.Second {
 			t.Errorf("after %v, got %+v, the error %v and the notes %q", waited, report, err, notes)
 		}
 	}))

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
@@ -48,7 +47,7 @@ type repair struct {
 // listBackfills adds the backfills to the summary, with earlier stages first.
 func (a *audit) listBackfills() {
 	isListed := map[string]bool{}
-	for _, plan := range a.Loaded {
+	for _, plan := range a.loaded {
 		if isListed[plan.Spec.Name] {
 			continue
 		}
@@ -182,7 +181,7 @@ func (a *audit) writesUnaudited(pipeline string, needed *neededBackfill, period 
 
 // sizesWritten returns those sizes of a pipeline that have a window within a period.
 func (a *audit) sizesWritten(pipeline string, period engine.Gap) (sizes []*planner.Plan) {
-	for _, size := range a.Loaded {
+	for _, size := range a.loaded {
 		if size.Spec.Name == pipeline && timesOfWindows(size, period) != (engine.Gap{}) {
 			sizes = append(sizes, size)
 		}
@@ -193,7 +192,7 @@ func (a *audit) sizesWritten(pipeline string, period engine.Gap) (sizes []*plann
 // listBackfill adds a backfill to the summary, or else the reasons why there is none.
 func (a *audit) listBackfill(plan *planner.Plan, r repair) {
 	topics := a.topicsOf(plan, r)
-	commands := a.Commands(plan).ForTopics(topics)
+	commands := a.Config.Commands(plan).ForTopics(topics)
 	from := flagValue(plan, r.period.From)
 	to := flagValue(plan, r.period.To)
 	var reasons []string
@@ -221,8 +220,8 @@ func (a *audit) listBackfill(plan *planner.Plan, r repair) {
 		options = append(options, "--withdraw")
 	}
 	var completeFrom []string
-	if a.CompleteFrom != nil {
-		completeFrom = []string{"--complete-from", flagValue(plan, backfill.Nanos(*a.CompleteFrom))}
+	if a.Config.CompleteFrom != nil {
+		completeFrom = []string{"--complete-from", flagValue(plan, backfill.Nanos(*a.Config.CompleteFrom))}
 	}
 	if r.kind == needsReview && r.results > 0 {
 		reasons = append(reasons, "The backfill would change "+words.Plural(r.results, "result")+".")
@@ -232,8 +231,8 @@ func (a *audit) listBackfill(plan *planner.Plan, r repair) {
 			" or after "+to+" differ too, this backfill alone loses that growth or counts it twice. `"+
 			commands.Audit("", "", completeFrom...)+"` finds all of them.")
 	}
-	a.summary.Repairs = append(a.summary.Repairs, auditapi.Repair{
-		Kind:     auditapi.Shell,
+	a.summary.Repairs = append(a.summary.Repairs, Repair{
+		Kind:     Shell,
 		Command:  commands.Backfill(from, to, append(options, completeFrom...)...),
 		Review:   r.kind == needsReview,
 		Cautions: append(reasons, r.cautions(plan)...),
@@ -298,5 +297,5 @@ func flagValue(plan *planner.Plan, ns int64) string {
 	if ns <= backfill.Nanos(time.Time{}) {
 		return "earliest"
 	}
-	return auditapi.TimeText(timeOf(ns).In(cmp.Or(plan.Spec.Window.Timezone, time.UTC)))
+	return TimeText(timeOf(ns).In(cmp.Or(plan.Spec.Window.Timezone, time.UTC)))
 }

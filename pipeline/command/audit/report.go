@@ -12,7 +12,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/internal/specfields"
@@ -33,17 +32,17 @@ import (
 // This file turns what the audit of a window size has found into its report.
 
 // describe returns the report of a size before anything is compared.
-func describe(plan *planner.Plan) *auditapi.Size {
-	report := &auditapi.Size{
+func describe(plan *planner.Plan) *Size {
+	report := &Size{
 		Pipeline:   plan.Spec.Name,
 		Window:     plan.Spec.Window.Length(),
 		Zone:       cmp.Or(plan.Spec.Window.Timezone, time.UTC),
-		Sinks:      []*auditapi.Sink{},
+		Sinks:      []*Sink{},
 		Warnings:   map[string]int64{},
 		Rejected:   map[string]int64{},
 		SpecDigest: fmt.Sprintf("%08x", plan.Fingerprint.ResultVersion(plan.Spec.Sink)),
 		Tables:     map[string]string{},
-		Offsets:    []auditapi.Offsets{},
+		Offsets:    []Offsets{},
 	}
 	if plan.Spec.Window.Kind() != spec.KindClock {
 		report.Window = specfields.WindowText(plan.Spec.Window)
@@ -72,13 +71,13 @@ func (s *size) record(ctx context.Context, c *comparison, found conclusion) (err
 	}
 
 	*c.sink.counts.Count(found.verdict)++
-	if found.verdict != auditapi.Unchecked {
+	if found.verdict != Unchecked {
 		s.report.Checked = true
 	}
-	if found.verdict != auditapi.Unchecked && isAsked {
+	if found.verdict != Unchecked && isAsked {
 		s.checked = s.checked.With(boundsOf(c.Result))
 	}
-	if found.verdict == auditapi.Equal && warnings == 0 {
+	if found.verdict == Equal && warnings == 0 {
 		s.assess(c, nil)
 		return nil
 	}
@@ -101,7 +100,7 @@ func (s *size) record(ctx context.Context, c *comparison, found conclusion) (err
 	}
 	result.Table = valuesOfRow(c)
 	result.Group = groupOf(c, result)
-	if auditapi.DiffersOnlyInWarnings(result) {
+	if DiffersOnlyInWarnings(result) {
 		c.sink.counts.OnlyWarnings++
 	}
 	if !c.IsOpen {
@@ -136,8 +135,8 @@ func (s *size) recordPeriod(k *sink, period engine.Gap, found conclusion) error 
 	return s.Report(s.newResult(k, period, found))
 }
 
-func (s *size) newResult(k *sink, window engine.Gap, found conclusion) *auditapi.Result {
-	return &auditapi.Result{
+func (s *size) newResult(k *sink, window engine.Gap, found conclusion) *Result {
+	return &Result{
 		Pipeline: s.plan.Spec.Name,
 		Sink:     k.counts.Sink,
 		Start:    timeOf(window.From),
@@ -148,7 +147,7 @@ func (s *size) newResult(k *sink, window engine.Gap, found conclusion) *auditapi
 }
 
 // valuesOf returns the fields and warnings of a record, which may be nil. flatten is as published.HasLine says.
-func valuesOf(ctx context.Context, by *resultvalues.Decoder, k *sink, r *kgo.Record, flatten bool) (values auditapi.Values, err error) {
+func valuesOf(ctx context.Context, by *resultvalues.Decoder, k *sink, r *kgo.Record, flatten bool) (values Values, err error) {
 	if r == nil {
 		return nil, nil
 	}
@@ -157,20 +156,20 @@ func valuesOf(ctx context.Context, by *resultvalues.Decoder, k *sink, r *kgo.Rec
 		fields = resultvalues.Flattened(k.target.Plan, fields)
 	}
 	for _, f := range fields {
-		values = append(values, auditapi.Value{Name: f.Name, JSON: f.JSON()})
+		values = append(values, Value{Name: f.Name, JSON: f.JSON()})
 	}
 	return withWarnings(values, cluster.WarningsOf(r)), err
 }
 
 // valuesOfRow returns the columns of a row. They are strings, except for the numbers, booleans and JSON in columns of such
 // types, and the results of [:].
-func valuesOfRow(c *comparison) (values auditapi.Values) {
+func valuesOfRow(c *comparison) (values Values) {
 	if c.row == nil {
 		return nil
 	}
 	add := func(name string, text []byte, isText bool) {
 		v := resultvalues.Value{Text: text, IsString: isText || !json.Valid(text)}
-		values = append(values, auditapi.Value{Name: name, JSON: v.JSON()})
+		values = append(values, Value{Name: name, JSON: v.JSON()})
 	}
 	for i, name := range c.sink.table.exported.Columns {
 		typ := c.sink.table.types[i]
@@ -182,25 +181,25 @@ func valuesOfRow(c *comparison) (values auditapi.Values) {
 	return withWarnings(values, c.row.warnings)
 }
 
-func withWarnings(values auditapi.Values, warnings stream.Warnings) auditapi.Values {
+func withWarnings(values Values, warnings stream.Warnings) Values {
 	if warnings == 0 {
 		return values
 	}
-	return append(values, auditapi.Value{Name: auditapi.WarningsField, JSON: `["` + strings.Join(warnings.Codes(), `","`) + `"]`})
+	return append(values, Value{Name: WarningsField, JSON: `["` + strings.Join(warnings.Codes(), `","`) + `"]`})
 }
 
 // groupOf returns those values of a result that name its group. A leftover may have other groups than the spec, so its key
 // says how many follow the count.
-func groupOf(c *comparison, result *auditapi.Result) auditapi.Values {
-	group := auditapi.Values{}
-	for _, values := range []auditapi.Values{result.Source, result.Kafka} {
+func groupOf(c *comparison, result *Result) Values {
+	group := Values{}
+	for _, values := range []Values{result.Source, result.Kafka} {
 		if len(values) > 0 {
 			return append(group, values[1:min(1+len(results.GroupOf(c.Key)), len(values))]...)
 		}
 	}
 	for _, name := range c.sink.target.Layout.Groups() {
 		if i := c.sink.table.column(name); i >= 0 {
-			group = append(group, auditapi.Value{Name: name, JSON: result.Table[i].JSON})
+			group = append(group, Value{Name: name, JSON: result.Table[i].JSON})
 		}
 	}
 	return group
@@ -212,7 +211,7 @@ func (s *size) describeRun() {
 	s.report.Checked = s.report.Checked || s.dry.HasLeftOutResults()
 	for _, read := range []cluster.Ranges{s.dry.Offsets(), s.kafka.Offsets} {
 		for _, id := range slices.SortedFunc(maps.Keys(read), stream.Partition.Compare) {
-			s.report.Offsets = append(s.report.Offsets, auditapi.Offsets{Topic: id.Topic, Partition: id.ID, From: read[id].From, To: read[id].To})
+			s.report.Offsets = append(s.report.Offsets, Offsets{Topic: id.Topic, Partition: id.ID, From: read[id].From, To: read[id].To})
 		}
 	}
 	s.listRejected()
@@ -304,7 +303,7 @@ func (s *size) listRejected() {
 		return cmp.Or(a.Partition.Compare(b.Partition), cmp.Compare(a.Offset, b.Offset))
 	})
 	for _, r := range rejections.Listed {
-		rejected := auditapi.Rejected{
+		rejected := Rejected{
 			Pipeline:  s.plan.Spec.Name,
 			Topic:     r.Partition.Topic,
 			Partition: r.Partition.ID,
@@ -321,7 +320,7 @@ func (s *size) listRejected() {
 }
 
 // conclude completes the report, and returns it.
-func (s *size) conclude() *auditapi.Size {
+func (s *size) conclude() *Size {
 	if s.reader != "" {
 		s.note("Its range is from " + flagValue(s.plan, s.times.From) + " to " + flagValue(s.plan, s.times.To) +
 			", because the results of " + s.reader + " depend on these times.")

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"strconv"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/pipeline/broker/resultvalues"
@@ -126,13 +125,13 @@ func (s *size) timesIn(r *stream.Result) engine.Gap {
 
 // assess notes the risks of writing a result of a closed window again, or of withdrawing it. reported is nil if the result is
 // equal and has no warning.
-func (s *size) assess(c *comparison, reported *auditapi.Result) {
+func (s *size) assess(c *comparison, reported *Result) {
 	s.assessOrigin(c)
 	s.assessRow(c)
 	if (c.storedWarnings() | c.Warnings).Has(ofRejections) {
 		s.addRisk(c.Result, hadRejections, "")
 	}
-	isVouchedFor := s.CompleteFrom != nil && c.Start >= backfill.Nanos(*s.CompleteFrom)
+	isVouchedFor := s.Config.CompleteFrom != nil && c.Start >= backfill.Nanos(*s.Config.CompleteFrom)
 	if (c.storedWarnings() &^ c.Warnings).Has(stream.WindowsPartial) && !isVouchedFor {
 		s.addRisk(c.Result, clearsPartial, "")
 	}
@@ -142,11 +141,11 @@ func (s *size) assess(c *comparison, reported *auditapi.Result) {
 	if c.mayHaveExpired {
 		s.addRisk(c.Result, hasExpiredResult, "")
 	}
-	agreesWithSource := c.Record != nil && len(c.inKafka) == 0 && (c.stored != nil || reported == nil || reported.Verdict == auditapi.Equal)
+	agreesWithSource := c.Record != nil && len(c.inKafka) == 0 && (c.stored != nil || reported == nil || reported.Verdict == Equal)
 	if !agreesWithSource && (c.Record != nil || c.stored != nil) {
 		s.assessWarnings(c)
 		s.assessValues(c, reported)
-		if reported.Verdict == auditapi.Unchecked {
+		if reported.Verdict == Unchecked {
 			addPeriod(&c.sink.unchecked, s.timesIn(c.Result))
 		}
 	}
@@ -208,7 +207,7 @@ func (s *size) assessWarnings(c *comparison) {
 }
 
 // assessValues is for a result that a backfill would change.
-func (s *size) assessValues(c *comparison, reported *auditapi.Result) {
+func (s *size) assessValues(c *comparison, reported *Result) {
 	stored := reported.Kafka
 	if c.stored == nil {
 		stored = reported.Table
@@ -254,9 +253,9 @@ func (s *size) assessLowerCount(r *stream.Result) {
 
 // firstLostNumber returns the first of some fields or elements that is a number or an array in a stored result, and null in
 // the computed one. Line protocol leaves such a field out, and an array can end before such an element.
-func (s *size) firstLostNumber(fields []string, stored, computed auditapi.Values) (field string, isFound bool) {
-	before := auditapi.ByPath(stored)
-	after := auditapi.ByPath(computed)
+func (s *size) firstLostNumber(fields []string, stored, computed Values) (field string, isFound bool) {
+	before := ByPath(stored)
+	after := ByPath(computed)
 	for _, field := range fields {
 		was := resultvalues.Field{Name: field, Value: resultvalues.Value{Text: []byte(before[field])}}
 		_, notNumber := strconv.ParseFloat(before[field], 64)
@@ -270,7 +269,7 @@ func (s *size) firstLostNumber(fields []string, stored, computed auditapi.Values
 }
 
 // numberIn returns the value of a field, and whether it is a number. Otherwise the value is 0.
-func numberIn(values auditapi.Values, field string) (float64, bool) {
+func numberIn(values Values, field string) (float64, bool) {
 	for _, v := range values {
 		if v.Name == field {
 			number, err := strconv.ParseFloat(v.JSON, 64)

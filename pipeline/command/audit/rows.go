@@ -12,7 +12,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/broker/resultvalues"
 	"github.com/aggrun/aggrun/pipeline/command/published"
@@ -79,7 +78,7 @@ func (s *size) compareWithRow(ctx context.Context, c *comparison, expected *kgo.
 		hasOtherWarnings = found.warnings != cluster.WarningsOf(c.stored)
 	}
 	if hasOtherWarnings {
-		c.inTable = append(c.inTable, auditapi.WarningsField)
+		c.inTable = append(c.inTable, WarningsField)
 	}
 	return nil
 }

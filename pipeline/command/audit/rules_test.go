@@ -14,8 +14,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
-	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/pipeline/command/published"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
@@ -26,6 +24,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -58,15 +57,15 @@ func auditOf(times engine.Gap, plans ...*planner.Plan) *audit {
 		scopes:    map[*planner.Plan]*scope{},
 		audited:   map[sinkOfSize]*asInput{},
 	}
-	a.Loaded = plans
+	a.loaded = plans
 	a.From = timeOf(times.From)
 	a.To = timeOf(times.To)
 	a.summary.Began = timeOf(hour(began))
 	a.Allows = func(string, string) bool { return false }
 	a.Selects = func(w spec.Window) bool { return w.Length() == plans[len(plans)-1].Spec.Window.Length() }
-	a.Commands = func(plan *planner.Plan) advice.Commands { return advice.Commands{Pipeline: plan.Spec.Name} }
+	a.Inspector = &supervisor.Inspector{Config: supervisor.Config{Flags: []string{}}}
 	for _, plan := range plans {
-		a.Pipelines = append(a.Pipelines, plan.Spec.Name)
+		a.pipelines = append(a.pipelines, plan.Spec.Name)
 	}
 	return a
 }
@@ -113,12 +112,12 @@ func TestRangeOfAnEarlierStage(t *testing.T) {
 	f("1h", "elsewhere", "window: 1d", tuesday, engine.Gap{})
 }
 
-func TestWithEarlierStages(t *testing.T) {
+func TestwithEarlierStages(t *testing.T) {
 	loaded := []*planner.Plan{
 		planOf(t, "a", "in", "window: 1h"), planOf(t, "b", "a", "window: 6h"), planOf(t, "c", "b", "window: 1d"), planOf(t, "d", "in", "window: 1h"),
 	}
 	for only, want := range map[string]string{"": "c b a", "c": "c", "b c": "c b", "a b c": "c b a", "c d": "pipeline d", "a c": "pipeline a"} {
-		plans, err := WithEarlierStages(loaded[2:3], loaded, strings.Fields(only))
+		plans, err := withEarlierStages(loaded[2:3], loaded, strings.Fields(only))
 		var names []string
 		for _, plan := range plans {
 			names = append(names, plan.Spec.Name)
@@ -275,7 +274,7 @@ func TestWindowsThatALaterStageRevises(t *testing.T) {
 }
 
 func TestTrustedInputs(t *testing.T) {
-	f := func(confirmed engine.Gap, hasTimeField bool, want ...auditapi.Trusted) {
+	f := func(confirmed engine.Gap, hasTimeField bool, want ...Trusted) {
 		t.Helper()
 		s := sizeOf(t, "1d", hours(24, 96))
 		s.listTrusted("", &asInput{confirmed: warned.Ranges{rangeOf(confirmed)}}, hasTimeField)
@@ -283,19 +282,19 @@ func TestTrustedInputs(t *testing.T) {
 			t.Errorf("got %v, want %v", s.report.Trusted, want)
 		}
 	}
-	before := func(h float64) auditapi.Trusted { return auditapi.Trusted{To: timeOf(hour(h))} }
-	after := func(h float64) auditapi.Trusted { return auditapi.Trusted{From: timeOf(hour(h))} }
+	before := func(h float64) Trusted { return Trusted{To: timeOf(hour(h))} }
+	after := func(h float64) Trusted { return Trusted{From: timeOf(hour(h))} }
 	f(hours(24, 96), false)
 	f(hours(25, 96), false, before(25))
 	f(hours(24, 95), false, after(95))
 	f(hours(48, 72), false, before(48), after(72))
-	f(hours(0, 24), false, auditapi.Trusted{})
+	f(hours(0, 24), false, Trusted{})
 	f(hours(24, 96), true, before(24), after(96))
 	f(hours(24, began), true, before(24))
 }
 
 // repairsAfter returns the summary of an audit of ten days, for which find notes what has been found.
-func repairsAfter(t *testing.T, find func(*audit, *neededBackfill)) auditapi.Summary {
+func repairsAfter(t *testing.T, find func(*audit, *neededBackfill)) Summary {
 	t.Helper()
 	plan := planOf(t, "p", "in", "window: 1d")
 	a := auditOf(hours(0, 240), plan)
@@ -379,7 +378,7 @@ func TestCautionsOfARepair(t *testing.T) {
 		}
 	}
 	f(func(*audit, *neededBackfill) {}, "", usual)
-	f(func(a *audit, _ *neededBackfill) { a.CompleteFrom = &time.Time{} }, " --complete-from earliest", usual)
+	f(func(a *audit, _ *neededBackfill) { a.Config.CompleteFrom = &time.Time{} }, " --complete-from earliest", usual)
 	f(func(_ *audit, b *neededBackfill) { b.cover(day(3)).withdraws = true }, " --withdraw", usual, "--withdraw writes a tombstone")
 	f(func(_ *audit, b *neededBackfill) { b.cannotWithdraw = true }, "", usual)
 	f(func(_ *audit, b *neededBackfill) {
@@ -468,7 +467,7 @@ func TestDoubtsOfTheDryRun(t *testing.T) {
 
 func TestPatience(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := &audit{Request: Request{Patience: 10 * time.Second}}
+		a := &audit{patience: 10 * time.Second}
 		for doneAfter, want := range map[time.Duration]time.Duration{0: 0, 3 * time.Second: 3 * time.Second, time.Minute: 10 * time.Second} {
 			start := time.Now()
 			err := a.await(t.Context(), func(context.Context) (bool, error) { return time.Since(start) >= doneAfter, nil })

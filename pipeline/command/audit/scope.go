@@ -26,9 +26,9 @@ import (
 // The user has not asked for these further windows. They fail the audit like any others, unless they are open, have lost their
 // records, or are from before the stage began.
 
-// WithEarlierStages returns the pipelines that an audit needs a connection for: the selected ones, and the loaded ones whose
+// withEarlierStages returns the pipelines that an audit needs a connection for: the selected ones, and the loaded ones whose
 // results they read, directly or through each other. only is as in Options.
-func WithEarlierStages(selected, loaded []*planner.Plan, only []string) ([]*planner.Plan, error) {
+func withEarlierStages(selected, loaded []*planner.Plan, only []string) ([]*planner.Plan, error) {
 	all := slices.Clone(selected)
 	isAdded := map[string]bool{}
 	for _, plan := range selected {
@@ -66,19 +66,19 @@ type scope struct {
 
 // findScopes gives each window size that is to be audited its scope. It begins with the last stages.
 func (a *audit) findScopes(ctx context.Context) error {
-	for _, plan := range a.Loaded {
-		if slices.Contains(a.Pipelines, plan.Spec.Name) && a.Selects(plan.Spec.Window) {
+	for _, plan := range a.loaded {
+		if slices.Contains(a.pipelines, plan.Spec.Name) && a.Selects(plan.Spec.Window) {
 			a.scopes[plan] = &scope{times: a.askedTimes(), isAsked: true}
 		}
 	}
-	for _, plan := range slices.Backward(a.Loaded) {
+	for _, plan := range slices.Backward(a.loaded) {
 		own := a.scopes[plan]
 		if own == nil {
 			continue
 		}
 		own.inputs = timesOfWindows(plan, own.times)
 		links := slices.DeleteFunc(slices.Clone(a.chains.linksTo[plan]), func(l link) bool {
-			return !slices.Contains(a.Pipelines, l.Writer.Spec.Name) || !a.reads(plan, l.Topic)
+			return !slices.Contains(a.pipelines, l.Writer.Spec.Name) || !a.reads(plan, l.Topic)
 		})
 		if len(links) == 0 || own.inputs == (engine.Gap{}) {
 			continue
@@ -134,7 +134,7 @@ func withCarriedWindow(plan *planner.Plan, period engine.Gap) engine.Gap {
 // computes the sessions, because Kafka does not have those that having leaves out.
 func (a *audit) timesOfSessions(ctx context.Context, plan *planner.Plan, times engine.Gap) (engine.Gap, error) {
 	var dry *backfill.DryRun
-	source, err := a.Prepare(ctx, plan)
+	source, err := a.DrySource(ctx, plan)
 	if err == nil {
 		dry, err = backfill.Locate(ctx, source, a.dryRequest(times))
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/pipeline/broker/resultvalues"
 	"github.com/aggrun/aggrun/pipeline/command/published"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
@@ -24,7 +23,7 @@ type size struct {
 	*scope
 	plan    *planner.Plan   // the live one
 	allowed stream.Warnings // those that the user accepts
-	report  *auditapi.Size
+	report  *Size
 
 	source backfill.DrySource
 	dry    *backfill.DryRun
@@ -59,7 +58,7 @@ type size struct {
 type sink struct {
 	ofSize sinkOfSize
 	target table.Target
-	counts auditapi.Sink
+	counts Sink
 	table  *storedTable // nil if none is compared
 	inputs wrongInputs
 	*asInput
@@ -153,7 +152,7 @@ func (s *size) run(ctx context.Context) error {
 
 // locate prepares the dry run.
 func (s *size) locate(ctx context.Context) (err error) {
-	if s.source, err = s.Prepare(ctx, s.plan); err != nil {
+	if s.source, err = s.DrySource(ctx, s.plan); err != nil {
 		return err
 	}
 	s.ofComputed = resultvalues.NewDecoder(s.source.ComputedSchemas)

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/command/published"
@@ -211,7 +210,7 @@ func (s *size) concludeOfInputs(k *sink, window engine.Gap) conclusion {
 	if k.inputs.lost.Overlap(anyWarning, window.From, max(window.To, window.From+1)) {
 		k.wrongWindows[window] = true
 		k.computableFrom = max(k.computableFrom, window.From+1)
-		return conclusion{verdict: auditapi.Different, reason: reason + " No backfill is suggested, because records behind the input may " +
+		return conclusion{verdict: Different, reason: reason + " No backfill is suggested, because records behind the input may " +
 			"have expired. " + backfill.CompleteFromAdvice + " Otherwise choose a later --from to leave the window out."}
 	}
 
@@ -221,5 +220,5 @@ func (s *size) concludeOfInputs(k *sink, window engine.Gap) conclusion {
 	if !stages.IsTumbling(s.plan) || s.plan.Carries {
 		s.include(k.needed, s.plan, engine.Gap{From: s.times.From, To: s.plan.Pane(s.times.To)})
 	}
-	return conclusion{verdict: auditapi.Different, reason: reason}
+	return conclusion{verdict: Different, reason: reason}
 }

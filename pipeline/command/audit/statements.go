@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/export/table"
 )
@@ -18,8 +17,8 @@ const keysPerDelete = 500
 // listStatements adds the repairs of the tables to the summary.
 func (s *size) listStatements(ctx context.Context) error {
 	add := func(statement string, cautions ...string) {
-		s.summary.Repairs = append(s.summary.Repairs, auditapi.Repair{
-			Kind:     auditapi.SQL,
+		s.summary.Repairs = append(s.summary.Repairs, Repair{
+			Kind:     SQL,
 			Database: s.plan.Spec.Export.To,
 			Command:  statement,
 			Review:   true,

@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/pipeline/command/audit"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 )
 
-// This file tests the fields of the summary, as package auditapi declares them.
+// This file tests the fields of the summary, as summary.go declares them.
 
 func TestSummaryOfAnAudit(t *testing.T) {
 	playAudits(t, map[string]func(*auditStage){
@@ -27,7 +27,7 @@ func TestSummaryOfAnAudit(t *testing.T) {
 			if size.Pipeline != s.Prefix+"p" || size.Window != "1d" || !size.From.Equal(december(1, 0)) || !size.To.Equal(december(5, 0)) {
 				s.T.Errorf("want four days of the pipeline, got %+v", size)
 			}
-			want := []auditapi.Offsets{{Topic: s.Prefix + "in", To: 2 * (4*24 + 12)}, {Topic: s.Prefix + "1d", To: s.Settled(s.Prefix + "1d")[0]}}
+			want := []audit.Offsets{{Topic: s.Prefix + "in", To: 2 * (4*24 + 12)}, {Topic: s.Prefix + "1d", To: s.Settled(s.Prefix + "1d")[0]}}
 			if !slices.Equal(size.Offsets, want) || len(size.Notes) > 0 {
 				s.T.Errorf("got the offsets %v and the notes %q, want %v and none", size.Offsets, size.Notes, want)
 			}

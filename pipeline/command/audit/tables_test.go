@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/pipeline/command/audit"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/export/feed"
 	"github.com/aggrun/aggrun/pipeline/export/table"
@@ -33,7 +33,7 @@ func (s *auditStage) wantSQL(report auditReport, statements ...string) auditRepo
 	s.T.Helper()
 	var got []string
 	for _, repair := range report.Summary.Repairs {
-		if repair.Kind != auditapi.SQL || repair.Database != "billing" || !repair.Review {
+		if repair.Kind != audit.SQL || repair.Database != "billing" || !repair.Review {
 			s.T.Errorf("want SQL for a review in the database billing, got %+v", repair)
 		}
 		got = append(got, repair.Command)
@@ -87,7 +87,7 @@ func TestAuditOfRows(t *testing.T) {
 			row.warnings = "bad-records"
 			db.types["unknown"] = table.Double
 			report := s.wantDiffering("$warnings", "count", "g", "unknown", "window_start", "window_status")
-			if got := auditapi.ByPath(report.results[0].Table)["$warnings"]; got != `["bad-records"]` {
+			if got := audit.ByPath(report.results[0].Table)["$warnings"]; got != `["bad-records"]` {
 				s.T.Errorf("the row is reported with the warnings %s", got)
 			}
 		}, "aggregates: {total: sum(x), unknown: max(absent)}"),
@@ -298,7 +298,7 @@ func TestAuditOfColumnTypes(t *testing.T) {
 			s.finds(passes, "", 8)
 			db.row(2, "a").values["sum_wave_each"] = "{1,NULL,Infinity,4}"
 			report := s.wantDiffering("sum_wave_each[2]")
-			if got := auditapi.ByPath(report.results[0].Table)["sum_wave_each"]; got != `[1,null,"+Inf",4]` {
+			if got := audit.ByPath(report.results[0].Table)["sum_wave_each"]; got != `[1,null,"+Inf",4]` {
 				s.T.Errorf("the array is reported as %s", got)
 			}
 		},

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/stages"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
@@ -45,7 +44,7 @@ func (in *asInput) unconfirmedIn(period engine.Gap) warned.Ranges {
 // assessInputs adds the risks of the results that have been read from stages which are not loaded, and lists all trusted inputs.
 func (s *size) assessInputs() {
 	if declared := s.plan.Spans; declared != nil {
-		for _, writer := range stages.ResultWriters(declared.Topic, s.Loaded) {
+		for _, writer := range stages.ResultWriters(declared.Topic, s.loaded) {
 			s.listTrusted(declared.Topic, s.audited[sinkOfSize{writer, declared.Topic}], false)
 		}
 	}
@@ -87,7 +86,7 @@ func (s *size) listTrusted(topic string, earlier *asInput, hasTimeField bool) {
 
 	const mostPeriods = 2
 	for _, part := range earlier.unconfirmedIn(deciding).Limited(mostPeriods) {
-		trusted := auditapi.Trusted{Topic: topic}
+		trusted := Trusted{Topic: topic}
 		if part.From > deciding.From {
 			trusted.From = timeOf(part.From)
 		}

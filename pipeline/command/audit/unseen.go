@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
@@ -29,18 +28,18 @@ const transactionPatience = 15 * time.Minute
 // markSources notes the high watermarks of all source topics, so that one wait serves all pipelines. After an error, the
 // marks are taken later, and the checks of the pipeline report the cause.
 func (a *audit) markSources(ctx context.Context) {
-	listed, _ := a.Cluster.List(ctx, 0)
+	listed, _ := a.Cluster().List(ctx, 0)
 	a.topics = listed.Names()
 	topics := slices.DeleteFunc(listed.Names(), func(topic string) bool {
-		return listed[topic].Err != nil || !slices.ContainsFunc(a.Loaded, func(plan *planner.Plan) bool {
-			return slices.Contains(a.Pipelines, plan.Spec.Name) && (a.reads(plan, topic) || declaresWindows(plan, topic))
+		return listed[topic].Err != nil || !slices.ContainsFunc(a.loaded, func(plan *planner.Plan) bool {
+			return slices.Contains(a.pipelines, plan.Spec.Name) && (a.reads(plan, topic) || declaresWindows(plan, topic))
 		})
 	})
-	_, _, _ = cluster.AwaitStable(ctx, a.Cluster, topics, a.marks, time.Time{}, nil)
+	_, _, _ = cluster.AwaitStable(ctx, a.Cluster(), topics, a.marks, time.Time{}, nil)
 }
 
 func (a *audit) reads(plan *planner.Plan, topic string) bool {
-	return plan.Matches(topic, a.Loaded) && (a.Reads == nil || a.Reads(plan.Spec.Name, topic))
+	return plan.Matches(topic, a.loaded) && (a.Config.Selects == nil || a.Config.Selects(plan.Spec.Name, topic))
 }
 
 func declaresWindows(plan *planner.Plan, topic string) bool {
@@ -51,8 +50,8 @@ func declaresWindows(plan *planner.Plan, topic string) bool {
 // awaitTransactions waits until the source records of the beginning can be read, and notes the sinks for which they cannot.
 func (s *size) awaitTransactions(ctx context.Context) error {
 	deadline := s.summary.Began.Add(transactionPatience)
-	_, open, err := cluster.AwaitStable(ctx, s.Cluster, s.source.Inputs(), s.marks, deadline, func(open []stream.Partition) {
-		s.Log.Info("Waiting for open transactions to end, because they hide later records of the source.",
+	_, open, err := cluster.AwaitStable(ctx, s.Cluster(), s.source.Inputs(), s.marks, deadline, func(open []stream.Partition) {
+		s.Config.Log.Info("Waiting for open transactions to end, because they hide later records of the source.",
 			"partitions", cluster.NamePartitions(open), "at_most", words.Duration(time.Until(deadline).Round(time.Second)))
 	})
 	for _, id := range open {
@@ -89,7 +88,7 @@ func (s *size) reportUnwritten() error {
 			}
 			continue
 		}
-		k := &sink{counts: auditapi.Sink{Sink: shared[0].Sink}}
+		k := &sink{counts: Sink{Sink: shared[0].Sink}}
 		s.report.Sinks = append(s.report.Sinks, &k.counts)
 		reason := "The sink " + k.counts.Sink + " does not exist, because no worker has found its source yet."
 		if err := s.recordPeriod(k, s.wholePeriod(), unchecked(reason)); err != nil {

@@ -3,7 +3,6 @@ package audit
 import (
 	"context"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/decision"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
@@ -18,14 +17,14 @@ import (
 
 // conclusion is a verdict, with a reason where the values alone do not explain it.
 type conclusion struct {
-	verdict auditapi.Verdict
+	verdict Verdict
 	reason  string
 	// isOfLoss says that records which Kafka has lost can explain the difference. A later stage then trusts the result.
 	isOfLoss bool
 }
 
 func unchecked(reason string) conclusion {
-	return conclusion{verdict: auditapi.Unchecked, reason: reason}
+	return conclusion{verdict: Unchecked, reason: reason}
 }
 
 const (
@@ -45,7 +44,7 @@ const (
 func (s *size) lost(c *comparison, reason string) conclusion {
 	// A loss explains further records only if they are duplicates whose originals are gone.
 	hasMore := c.Record != nil && (c.stored == nil || c.Count > cluster.VersionOf(c.stored, 0).Count)
-	return conclusion{verdict: auditapi.Unchecked, reason: s.reasonLost(c, reason), isOfLoss: !hasMore || c.Warnings.Has(stream.RepeatsMissed)}
+	return conclusion{verdict: Unchecked, reason: s.reasonLost(c, reason), isOfLoss: !hasMore || c.Warnings.Has(stream.RepeatsMissed)}
 }
 
 // reasonLost returns the usual reason why records of a result may be lost, unless a whole topic is.
@@ -80,7 +79,7 @@ func (s *size) judge(ctx context.Context, c *comparison) error {
 	hasWrongInput := c.sink.inputs.concern(c.Result)
 	hasOnlyExpired := c.mayHaveExpired && c.sink.table == nil
 	isRowWrong := c.sink.table != nil && (c.row == nil || len(c.inTable) > 0)
-	found := conclusion{verdict: auditapi.Equal}
+	found := conclusion{verdict: Equal}
 	switch {
 	case c.IsOpen:
 		c.sink.hasOpenResults = c.sink.hasOpenResults || s.asksFor(c.Result)
@@ -107,7 +106,7 @@ func (s *size) judge(ctx context.Context, c *comparison) error {
 	case isRowWrong:
 		found = concludeOfRow(c)
 	}
-	if found.verdict == auditapi.Equal { // In a result that differs, a late record may have brought the field.
+	if found.verdict == Equal { // In a result that differs, a late record may have brought the field.
 		for _, name := range c.gained {
 			s.gained[name] = true
 		}
@@ -136,12 +135,12 @@ func (s *size) concludeAgainstSource(c *comparison) conclusion {
 		s.include(c.sink.needed, s.plan, engine.Gap{From: s.times.From, To: c.End})
 	}
 	if c.mayHaveExpired && c.row != nil {
-		return conclusion{verdict: auditapi.Different, reason: reasonOnlyRow}
+		return conclusion{verdict: Different, reason: reasonOnlyRow}
 	}
 	if c.stored != nil {
-		return conclusion{verdict: auditapi.Different}
+		return conclusion{verdict: Different}
 	}
-	return conclusion{verdict: auditapi.Missing}
+	return conclusion{verdict: Missing}
 }
 
 // concludeOfRow is for a result that is right in Kafka and wrong in the table.
@@ -158,15 +157,15 @@ func concludeOfRow(c *comparison) conclusion {
 	if c.row == nil {
 		key, _ := c.sink.rowOf(c.stored)
 		c.sink.missingRows = append(c.sink.missingRows, key)
-		return conclusion{verdict: auditapi.Missing}
+		return conclusion{verdict: Missing}
 	}
 	if !rewindReplaces(c) {
 		t.toDelete = append(t.toDelete, c.row.Key)
 	}
 	if c.row.hasStatus(stream.Partial) {
-		return conclusion{verdict: auditapi.Extra, reason: reasonPartial}
+		return conclusion{verdict: Extra, reason: reasonPartial}
 	}
-	return conclusion{verdict: auditapi.Different}
+	return conclusion{verdict: Different}
 }
 
 // rewindReplaces reports whether a rewind is sure to replace the row of a result, by the rules of feed/versions.go. Otherwise

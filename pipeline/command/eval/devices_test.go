@@ -17,7 +17,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/commandapi/evalapi"
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
@@ -321,7 +320,7 @@ func specOf(others ...settings) string {
 
 func evaluateSite(t *testing.T, s *site, others ...settings) *outcome {
 	o := &outcome{used: map[int]float64{}}
-	err := Run(t.Context(), []*planner.Plan{testkit.Parsed(t, specOf(others...))}, evalapi.EvalOptions{
+	err := Run(t.Context(), []*planner.Plan{testkit.Parsed(t, specOf(others...))}, Options{
 		Name: "site", Input: strings.NewReader(s.lines()), Flush: func() error { return nil }, Log: slog.New(slog.DiscardHandler),
 		Result: func(r *results.Record) error {
 			result := map[string]any{}

@@ -1,5 +1,4 @@
-// Package eval implements `aggrun eval`, which runs pipelines over the lines of a file or a pipe. The command calls Run
-// through pipeline/kafka.
+// Package eval implements `aggrun eval`, which runs pipelines over the lines of a file or a pipe.
 //
 //	lines or CSV rows (input.go, table.go) -> batches of records -> localrun.Rig -> results
 //
@@ -17,7 +16,6 @@ import (
 	"io"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/evalapi"
 	"github.com/aggrun/aggrun/internal/files/csvrecords"
 	"github.com/aggrun/aggrun/internal/files/jsonlines"
 	"github.com/aggrun/aggrun/internal/report/finding"
@@ -32,7 +30,7 @@ import (
 
 // run is one evaluation.
 type run struct {
-	evalapi.EvalOptions
+	Options
 	ctx      context.Context
 	rig      *localrun.Rig
 	writer   *producer.Topic
@@ -65,8 +63,8 @@ type run struct {
 
 // Run evaluates plans. Lines that are in no result are no error, unless the spec says on_error: fail,
 // or all are bad.
-func Run(ctx context.Context, plans []*planner.Plan, o evalapi.EvalOptions) error {
-	r := &run{EvalOptions: o, ctx: ctx, now: time.Now().UnixNano(), accounts: map[*localrun.Stage]*account{}, records: make([]kgo.Record, localrun.BatchRecords)}
+func Run(ctx context.Context, plans []*planner.Plan, o Options) error {
+	r := &run{Options: o, ctx: ctx, now: time.Now().UnixNano(), accounts: map[*localrun.Stage]*account{}, records: make([]kgo.Record, localrun.BatchRecords)}
 	r.values = []byte{} // a value may be empty, and nil would make it a tombstone
 	if err := r.prepare(plans); err != nil {
 		return err

@@ -11,7 +11,6 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"github.com/aggrun/aggrun/internal/commandapi/evalapi"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
@@ -41,7 +40,7 @@ func evaluateWith(ctx context.Context, t *testing.T, time, settings string, inpu
 	// Schemas are looked for beside the spec, whose folder goes with its test. So no two tests share one.
 	plan := testkit.Parsed(t, "pipelines: {wind: {source: {topics: mast, time: "+time+"}, "+settings+"}} # "+t.Name())
 	var out, said strings.Builder
-	err = Run(ctx, []*planner.Plan{plan}, evalapi.EvalOptions{
+	err = Run(ctx, []*planner.Plan{plan}, Options{
 		Name: "saved", Input: input,
 		Result: func(r *results.Record) error {
 			var fields []string

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/commandapi/evalapi"
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
@@ -66,7 +65,7 @@ func evaluateSpecMarks(t *testing.T, specText, records string) map[string]marked
 		all[fmt.Sprint(fields["id"], "@", (start-midnight)/60)] = markedResult{fields["n"], strings.Join(r.Warnings, ",")}
 		return err
 	}
-	err := Run(t.Context(), []*planner.Plan{plan}, evalapi.EvalOptions{
+	err := Run(t.Context(), []*planner.Plan{plan}, Options{
 		Name: "marks", Input: strings.NewReader(input.String()), Result: note,
 		Flush: func() error { return nil }, Note: func(spec.Error) {}, Log: slog.New(slog.DiscardHandler),
 	})

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/commandapi/evalapi"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
@@ -75,7 +74,7 @@ func evaluateN(t *testing.T, source, settings, input string) (values, notes stri
 	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: t, "+source+"}, "+settings+"}} # "+t.Name())
 	var all []string
 	var said strings.Builder
-	err := Run(t.Context(), []*planner.Plan{plan}, evalapi.EvalOptions{
+	err := Run(t.Context(), []*planner.Plan{plan}, Options{
 		Name: "saved", Input: strings.NewReader(input),
 		Result: func(r *results.Record) error {
 			all = append(all, fmt.Sprint(r.Values[slices.Index(r.Names, "n")]))

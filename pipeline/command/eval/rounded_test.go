@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/functions"
-	"github.com/aggrun/aggrun/internal/commandapi/evalapi"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
@@ -30,7 +29,7 @@ func logsRounding(t *testing.T, avroType, settings string, values ...string) boo
 		fmt.Fprintf(&input, `{"t":%d,"v":%s}`+"\n", midnight+i, value)
 	}
 	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: in, time: {field: t, unit: s}}, window: 1m, "+settings+"}}")
-	err := Run(t.Context(), []*planner.Plan{plan}, evalapi.EvalOptions{
+	err := Run(t.Context(), []*planner.Plan{plan}, Options{
 		Name: "rounded", Schemas: schemas, Input: strings.NewReader(input.String()), Result: func(*results.Record) error { return nil },
 		Flush: func() error { return nil }, Note: func(spec.Error) {}, Log: slog.New(slog.NewTextHandler(&log, nil)),
 	})

@@ -9,7 +9,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
@@ -29,7 +28,7 @@ type reader struct {
 	buffer  records.Buffer
 }
 
-func (e *Explainer) newReader(plan *planner.Plan) *reader {
+func (e *explainer) newReader(plan *planner.Plan) *reader {
 	serde := e.source.Schemas.TrialOf(plan, slog.New(slog.DiscardHandler))
 	serde.Count = e.source.Cluster.CountPartitions
 	r := &reader{plan: plan, decoder: serde.NewDecoder()}
@@ -160,7 +159,7 @@ func (p *printer) printBad(id stream.Partition, bad *stream.BadRecord) error {
 		if !p.selects(b.sink, b.groupOf(row), p.joinedTime(b.Times[row])) {
 			continue
 		}
-		if err := p.print(b, row, explainapi.Bad, p.set); err != nil {
+		if err := p.print(b, row, Bad, p.set); err != nil {
 			return err
 		}
 		printed++

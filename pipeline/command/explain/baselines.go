@@ -62,7 +62,7 @@ type history struct {
 }
 
 // noteSamples adds the counted rows of a batch to the histories of their tracks. inputs has their numbers.
-func (e *Explainer) noteSamples(b *batch, inputs [][]float64, counted []int) {
+func (e *explainer) noteSamples(b *batch, inputs [][]float64, counted []int) {
 	for input, numbers := range inputs {
 		if numbers == nil || !e.plan.FollowsSamples(input) {
 			continue
@@ -144,7 +144,7 @@ func (h *history) earlier() []sample {
 }
 
 // findBaselines returns the baselines of the selected results, each with the names that make up its samples.
-func (e *Explainer) findBaselines() map[position][]string {
+func (e *explainer) findBaselines() map[position][]string {
 	baselines := map[position][]string{}
 	show := func(s sample, names []string) { baselines[s.position] = append(baselines[s.position], names...) }
 	for _, h := range e.histories {
@@ -174,7 +174,7 @@ func (e *Explainer) findBaselines() map[position][]string {
 }
 
 // namesDevice reports whether a name identifies a device, whatever group it is in.
-func (e *Explainer) namesDevice(name string) bool {
+func (e *explainer) namesDevice(name string) bool {
 	part := slices.IndexFunc(slices.Concat(e.plan.Spec.GroupBy, e.plan.Spec.Series), func(written string) bool {
 		return written == name || written == name+stream.AllEntries
 	})

@@ -20,19 +20,20 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
+	"github.com/aggrun/aggrun/internal/inquiry"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
 
-// Explainer explains one window.
-type Explainer struct {
-	explainapi.Options
+// explainer explains one window.
+type explainer struct {
+	Options
 	plan     *planner.Plan
 	kind     spec.WindowKind
 	selector *selector
@@ -48,9 +49,30 @@ type Explainer struct {
 	histories map[track]*history
 }
 
-// New checks the options against a plan with one window size.
-func New(plan *planner.Plan, o explainapi.Options) (e *Explainer, err error) {
-	e = &Explainer{
+// Run passes the source rows behind the results of one window to o.Row, and writes nothing to the cluster. size is one of a
+// plan's Sizes. Run fails if there are no rows, but the report then still has any results.
+func Run(ctx context.Context, cfg supervisor.Config, size *planner.Plan, o Options) (Report, error) {
+	size = size.Alone()[0]
+	e, err := newExplainer(size, o)
+	if err != nil {
+		return Report{}, err
+	}
+	in, err := supervisor.Inspect(ctx, cfg, []*planner.Plan{size})
+	if err != nil {
+		return Report{}, err
+	}
+	defer in.Close()
+	in.Config.Selects = e.selectedTopics()
+	src, err := in.DrySource(inquiry.Join(ctx), size)
+	if err != nil {
+		return Report{}, err
+	}
+	return e.explain(ctx, src)
+}
+
+// newExplainer checks the options against a plan with one window size.
+func newExplainer(plan *planner.Plan, o Options) (e *explainer, err error) {
+	e = &explainer{
 		Options:   o,
 		plan:      plan,
 		kind:      plan.Spec.Window.Kind(),
@@ -70,16 +92,15 @@ func New(plan *planner.Plan, o explainapi.Options) (e *Explainer, err error) {
 	return e, err
 }
 
-// Selects returns the preflight.Known.Selects that leaves the topics of the selected sink.
-func (e *Explainer) Selects() func(pipeline, topic string) bool {
+// selectedTopics returns the preflight.Known.Selects that leaves the topics of the selected sink.
+func (e *explainer) selectedTopics() func(pipeline, topic string) bool {
 	if e.selector.sink == "" {
 		return nil
 	}
 	return func(_, topic string) bool { return e.selector.hasSink(e.plan.Sink(topic)) }
 }
 
-// Run passes the rows to Options.Row. It fails if there are none, but the report then still has any results.
-func (e *Explainer) Run(ctx context.Context, source backfill.DrySource) (report explainapi.Report, err error) {
+func (e *explainer) explain(ctx context.Context, source backfill.DrySource) (report Report, err error) {
 	e.source = source
 	if sinks := len(source.Topics.BySink()); sinks > 1 {
 		e.Note(fmt.Sprintf("this explains the results of %d sinks. For those of one topic, add --for '$topic=%s'.", sinks, source.Topics[0].Name))
@@ -105,7 +126,7 @@ func (e *Explainer) Run(ctx context.Context, source backfill.DrySource) (report 
 		return report, err
 	}
 	p.countUnsaid()
-	report = explainapi.Report{Start: e.local(e.window.start), End: e.local(e.window.end), Rows: p.counts}
+	report = Report{Start: e.local(e.window.start), End: e.local(e.window.end), Rows: p.counts}
 	report.Results, err = e.compare(ctx, p.samples)
 	if err == nil && len(p.counts) == 0 {
 		err = e.noRows()
@@ -116,7 +137,7 @@ func (e *Explainer) Run(ctx context.Context, source backfill.DrySource) (report 
 // transactionPatience is how long explain waits for open transactions. Unlike with an audit, somebody is waiting for it.
 const transactionPatience = 10 * time.Second
 
-func (e *Explainer) awaitTransactions(ctx context.Context) error {
+func (e *explainer) awaitTransactions(ctx context.Context) error {
 	deadline := time.Now().Add(transactionPatience)
 	_, open, err := cluster.AwaitStable(ctx, e.source.Cluster, e.source.Inputs(), cluster.HighMarks{}, deadline, func([]stream.Partition) {})
 	if len(open) > 0 {
@@ -126,7 +147,7 @@ func (e *Explainer) awaitTransactions(ctx context.Context) error {
 }
 
 // locate begins a dry run that covers every window which --at can mean.
-func (e *Explainer) locate(ctx context.Context) (err error) {
+func (e *explainer) locate(ctx context.Context) (err error) {
 	request := backfill.DryRequest{From: e.local(e.window.start), To: e.local(e.window.end), WithOpen: true}
 	if e.kind != spec.KindClock {
 		margin := time.Microsecond // Sessions only have to overlap the request, whereas spans have to lie within it.
@@ -148,7 +169,7 @@ var errExpired = errors.New("the window cannot be explained, because records tha
 	"compaction has removed records, or the source was recreated. " + strings.TrimSuffix(backfill.CompleteFromAdvice, "."))
 
 // survey runs the first computation.
-func (e *Explainer) survey(ctx context.Context) error {
+func (e *explainer) survey(ctx context.Context) error {
 	type resultID struct {
 		window
 		sink, shard, key string
@@ -196,7 +217,7 @@ func cloneGroup(group []stream.GroupValue) (cloned []stream.GroupValue) {
 }
 
 // chooseResults settles the window and the groups, and drops all other results.
-func (e *Explainer) chooseResults() error {
+func (e *explainer) chooseResults() error {
 	for _, topic := range e.source.Topics {
 		sink := e.plan.Sink(topic.Name)
 		expired, _ := e.run.Expired(sink)
@@ -228,7 +249,7 @@ func (e *Explainer) chooseResults() error {
 	return nil
 }
 
-func (e *Explainer) noRows() error {
+func (e *explainer) noRows() error {
 	var selection string
 	if len(e.For) > 0 {
 		selection = " for " + strings.Join(e.For, " and ")

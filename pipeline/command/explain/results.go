@@ -12,7 +12,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
@@ -31,14 +30,14 @@ import (
 
 // comparer collects the results of the report.
 type comparer struct {
-	*Explainer
+	*explainer
 	ofComputed, ofStored *resultvalues.Decoder
 	layout               table.Layout
 	samples              sampleSizes
-	compared             []explainapi.Result
+	compared             []Result
 }
 
-func (e *Explainer) compare(ctx context.Context, samples sampleSizes) ([]explainapi.Result, error) {
+func (e *explainer) compare(ctx context.Context, samples sampleSizes) ([]Result, error) {
 	periods := e.run.Periods()
 	maps.DeleteFunc(periods, func(sink string, _ engine.Gap) bool { return !e.selector.hasSink(sink) })
 	stored := published.New(published.Config{
@@ -53,7 +52,7 @@ func (e *Explainer) compare(ctx context.Context, samples sampleSizes) ([]explain
 		return nil, err
 	}
 	c := &comparer{
-		Explainer:  e,
+		explainer:  e,
 		ofComputed: resultvalues.NewDecoder(e.source.ComputedSchemas),
 		ofStored:   resultvalues.NewDecoder(e.source.StoredSchemas),
 		layout:     table.LayoutOf(e.plan, nil),
@@ -69,7 +68,7 @@ func (e *Explainer) compare(ctx context.Context, samples sampleSizes) ([]explain
 		}
 	}
 	err := stored.Rest(func(v published.Versions) error { return c.addStored(ctx, v) })
-	slices.SortStableFunc(c.compared, func(a, b explainapi.Result) int {
+	slices.SortStableFunc(c.compared, func(a, b Result) int {
 		return cmp.Or(cmp.Compare(a.Sink, b.Sink), cmp.Compare(a.Group, b.Group))
 	})
 	return c.compared, err
@@ -146,7 +145,7 @@ func (c *comparer) addComputed(ctx context.Context, computed backfill.Computed, 
 }
 
 // choosers names the settings that can leave out a result.
-func (e *Explainer) choosers() string {
+func (e *explainer) choosers() string {
 	var settings []string
 	if e.plan.Having != nil {
 		settings = append(settings, "having ("+e.plan.Spec.Having+")")
@@ -227,14 +226,14 @@ func groupValueOf(raw json.RawMessage) stream.GroupValue {
 // sideBySide decodes the two records of a result, either of which may be nil.
 func (c *comparer) sideBySide(
 	ctx context.Context, result *stream.Result, computed, stored *kgo.Record,
-) (r explainapi.Result, err error) {
+) (r Result, err error) {
 	inHeading := []string{"time", "window_size", "window_start", "window_end", stream.StatusField}
 	var group []string
 	for i, field := range c.plan.ResultGroups() {
 		inHeading = append(inHeading, field.Name)
 		group = append(group, field.Name+"="+string(result.Group[i].AppendJSON(nil)))
 	}
-	r = explainapi.Result{Sink: result.Sink, Group: strings.Join(group, " ")}
+	r = Result{Sink: result.Sink, Group: strings.Join(group, " ")}
 
 	var sides [2]map[string]resultvalues.Value
 	var names []string
@@ -261,7 +260,7 @@ func (c *comparer) sideBySide(
 		}
 	}
 	for _, name := range names {
-		r.Fields = append(r.Fields, explainapi.Field{Name: name, Recomputed: sides[0][name].Text, Published: sides[1][name].Text})
+		r.Fields = append(r.Fields, Field{Name: name, Recomputed: sides[0][name].Text, Published: sides[1][name].Text})
 	}
 	return r, nil
 }

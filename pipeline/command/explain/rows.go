@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
@@ -21,7 +20,7 @@ import (
 // passes the rows on.
 
 // surveyor is the engine.Witness of the first computation.
-type surveyor struct{ *Explainer }
+type surveyor struct{ *explainer }
 
 func (surveyor) Watches(*stream.Span) bool { return false }
 
@@ -49,7 +48,7 @@ func (e surveyor) See(d *engine.Decided) error {
 
 // noteFields gives columns to the fields of operations in the selected rows. Without a schema, a field needs a value in
 // one of them, because even its name may be another customer's data.
-func (e *Explainer) noteFields(b *batch, selected []int) {
+func (e *explainer) noteFields(b *batch, selected []int) {
 	for _, row := range selected {
 		group := b.groupOf(row)
 		key := e.selector.valuesIn(group)
@@ -73,7 +72,7 @@ type groupFields struct {
 
 // printer is the engine.Witness of the second computation.
 type printer struct {
-	*Explainer
+	*explainer
 	ctx       context.Context
 	groups    *reader // reads only times and groups; it is nil if the spec allows no such plan
 	baselines map[position][]string
@@ -88,9 +87,9 @@ type printer struct {
 	offsets   cluster.Ranges // from the first to the last row in the time of the window, whatever its group
 }
 
-func (e *Explainer) newPrinter(ctx context.Context) *printer {
+func (e *explainer) newPrinter(ctx context.Context) *printer {
 	p := &printer{
-		Explainer: e,
+		explainer: e,
 		ctx:       ctx,
 		baselines: e.findBaselines(),
 		names:     []string{topicName, "$partition", "$offset", "$time", "$outcome"},
@@ -134,10 +133,10 @@ func (p *printer) Watches(span *stream.Span) bool {
 
 // outcomes names the engine's decisions. No row of the window is late here, so an unused one was refused.
 var outcomes = map[engine.Decision]string{
-	engine.RowCounted:   explainapi.Counted,
-	engine.RowDuplicate: explainapi.Duplicate,
-	engine.RowFiltered:  explainapi.Filtered,
-	engine.RowUnused:    explainapi.Bad,
+	engine.RowCounted:   Counted,
+	engine.RowDuplicate: Duplicate,
+	engine.RowFiltered:  Filtered,
+	engine.RowUnused:    Bad,
 }
 
 func (p *printer) See(d *engine.Decided) error {
@@ -151,13 +150,13 @@ func (p *printer) See(d *engine.Decided) error {
 		}
 		var err error
 		switch {
-		case outcome != explainapi.Counted && isInWindow && b.mayBePartial(row, untested):
+		case outcome != Counted && isInWindow && b.mayBePartial(row, untested):
 			err = p.printPartial(b, row, outcome)
 		case p.selects(b.sink, b.groupOf(row), b.Times[row]):
-			if outcome == explainapi.Counted && len(b.Fields) > 0 {
+			if outcome == Counted && len(b.Fields) > 0 {
 				p.samples.add(p.sampleOwner(b.sink, b.groupOf(row)), b, d.Inputs, row)
 			}
-			if outcome == explainapi.Counted {
+			if outcome == Counted {
 				p.set(unexpectedName, failedConditions(b.source, d.Inputs, row))
 			}
 			err = p.print(b, row, outcome, p.set)
@@ -204,7 +203,7 @@ func (p *printer) printBaseline(b *batch, row int) error {
 		return nil
 	}
 	isOwn := p.selector.hasRow(b.groupOf(row))
-	return p.print(b, row, explainapi.Baseline, func(name string, value stream.GroupValue) {
+	return p.print(b, row, Baseline, func(name string, value stream.GroupValue) {
 		if isOwn || slices.Contains(sampleNames, name) || p.namesDevice(name) {
 			p.set(name, value)
 		}

@@ -23,7 +23,7 @@ type sampleSize struct {
 }
 
 // sampleOwner returns the key in sampleSizes for the group of a row or a result.
-func (e *Explainer) sampleOwner(sink string, group []stream.GroupValue) owner {
+func (e *explainer) sampleOwner(sink string, group []stream.GroupValue) owner {
 	o := e.ownerOf(sink, group)
 	if e.kind == spec.KindSpans {
 		o.key += string(stream.GroupKey(group[len(group)-len(e.plan.Groups):]))

@@ -23,12 +23,12 @@ func windowOf(r *stream.Result) window { return window{r.Start, r.End} }
 const mostListed = 20
 
 // holds reports whether an event time lies in a window.
-func (e *Explainer) holds(w window, t int64) bool {
+func (e *explainer) holds(w window, t int64) bool {
 	return w.start <= t && t < w.end || e.kind == spec.KindSessions && t == w.end
 }
 
 // fitsAt reports whether a window fits --at and --window.
-func (e *Explainer) fitsAt(w window) bool {
+func (e *explainer) fitsAt(w window) bool {
 	if e.kind == spec.KindClock {
 		return w == e.window
 	}
@@ -39,12 +39,12 @@ func (e *Explainer) fitsAt(w window) bool {
 }
 
 // startsAt reports whether --at is the start of a window, within the precision that results have.
-func (e *Explainer) startsAt(w window) bool {
+func (e *explainer) startsAt(w window) bool {
 	return e.At.Sub(time.Unix(0, w.start)).Abs() < time.Microsecond
 }
 
 // clockWindows returns the tumbling, hopping or calendar windows that hold --at.
-func (e *Explainer) clockWindows() (all []window) {
+func (e *explainer) clockWindows() (all []window) {
 	pane := e.plan.Pane(e.At.UnixNano())
 	for end := e.plan.FirstEnd(pane); end <= e.plan.LastEnd(pane); end = e.plan.FirstEnd(end) {
 		all = append(all, window{e.plan.StartOf(end), end})
@@ -53,7 +53,7 @@ func (e *Explainer) clockWindows() (all []window) {
 }
 
 // choose sets e.window to the only candidate, or else to the only one that starts at --at. There must be a candidate.
-func (e *Explainer) choose(candidates []window) error {
+func (e *explainer) choose(candidates []window) error {
 	slices.SortFunc(candidates, func(a, b window) int { return cmp.Or(cmp.Compare(a.start, b.start), cmp.Compare(a.end, b.end)) })
 	candidates = slices.Compact(candidates)
 	advice := "Set --at to the start of one"
@@ -76,11 +76,11 @@ func (e *Explainer) choose(candidates []window) error {
 }
 
 // local returns a time in the zone of the windows.
-func (e *Explainer) local(t int64) time.Time {
+func (e *explainer) local(t int64) time.Time {
 	return time.Unix(0, t).In(cmp.Or(e.plan.Spec.Window.Timezone, time.UTC))
 }
 
-func (e *Explainer) describe(w window) string {
+func (e *explainer) describe(w window) string {
 	return e.local(w.start).Format(time.RFC3339Nano) + " to " + e.local(w.end).Format(time.RFC3339Nano)
 }
 
@@ -88,7 +88,7 @@ func (e *Explainer) describe(w window) string {
 type owner struct{ sink, key string }
 
 // ownerOf takes the group of a result or of a row.
-func (e *Explainer) ownerOf(sink string, group []stream.GroupValue) owner {
+func (e *explainer) ownerOf(sink string, group []stream.GroupValue) owner {
 	if e.kind == spec.KindSpans {
 		var matched []stream.GroupValue
 		for _, part := range e.plan.Spans.Matched {
@@ -101,7 +101,7 @@ func (e *Explainer) ownerOf(sink string, group []stream.GroupValue) owner {
 
 // selects reports whether a row belongs to the chosen window and to a selected group. Another group may have rows during
 // a session or a span, but they are not in it.
-func (e *Explainer) selects(sink string, group []stream.GroupValue, eventTime int64) bool {
+func (e *explainer) selects(sink string, group []stream.GroupValue, eventTime int64) bool {
 	if !e.holds(e.window, eventTime) || !e.selector.hasSink(sink) || !e.selector.hasRow(group) {
 		return false
 	}

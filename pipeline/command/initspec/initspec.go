@@ -1,5 +1,4 @@
-// Package initspec proposes a spec for a topic from its last records. It implements `aggrun init`, which calls it through
-// pipeline/kafka.
+// Package initspec proposes a spec for a topic from its last records. It implements `aggrun init`. Begin with Run.
 //
 //	last records of the topic -> Read -> Sample -> Propose -> a spec in YAML, with comments
 //

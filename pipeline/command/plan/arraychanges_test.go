@@ -7,10 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/command/plan"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
@@ -24,7 +23,7 @@ const wideSpec = `pipelines: {p: {source: {topics: tel, %s fields: ["*", "*[:]"]
 // wantNoWarnings checks a spec as plan --strict does.
 func wantNoWarnings(w *world.World, text string) {
 	w.T.Helper()
-	report, err := kafka.Preview(w.T.Context(), program.Config(w, "plan"), []*planner.Plan{testkit.Parsed(w.T, text)}, nil, planapi.Options{})
+	report, err := plan.Preview(w.T.Context(), program.Config(w, "plan"), []*planner.Plan{testkit.Parsed(w.T, text)}, nil, plan.Options{})
 	if err != nil {
 		w.T.Fatal(err)
 	}
@@ -142,7 +141,7 @@ func TestPlanComparesTheElementsOfArrays(t *testing.T) {
 		strings.Replace(base, "true", "false", 1):                     "no longer writes mean_on.",
 	} {
 		plans := []*planner.Plan{testkit.Parsed(t, next)}
-		report, err := kafka.Preview(t.Context(), program.Config(w, "plan"), plans, []*planner.Plan{testkit.Parsed(t, base)}, planapi.Options{})
+		report, err := plan.Preview(t.Context(), program.Config(w, "plan"), plans, []*planner.Plan{testkit.Parsed(t, base)}, plan.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

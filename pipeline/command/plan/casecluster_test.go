@@ -17,6 +17,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -94,8 +96,8 @@ func (p *player) changeCluster(c command) {
 		p.t.Cleanup(func() { p.must(worker.Stop()) })
 		time.Sleep(5 * time.Second)
 	case "backfill":
-		request := kafka.BackfillRequest{From: p.moment(c.args[0]), To: p.moment(c.args[1]), Mode: kafka.BackfillOverwrite}
-		_, err := kafka.Backfill(ctx, p.config(false), p.plans(p.edited(c.after)), request)
+		request := backfill.Request{From: p.moment(c.args[0]), To: p.moment(c.args[1]), Mode: backfill.Overwrite}
+		_, err := supervisor.Backfill(ctx, p.config(false), p.plans(p.edited(c.after)), request)
 		p.must(err)
 	default:
 		p.t.Fatalf("there is no command %q", c.name)

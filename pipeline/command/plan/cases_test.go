@@ -16,14 +16,13 @@ import (
 
 	"github.com/rogpeppe/go-internal/txtar"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/pipeline/command/plan"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/export/postgres"
 	"github.com/aggrun/aggrun/pipeline/kafka"
-	"github.com/aggrun/aggrun/pipeline/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -133,7 +132,7 @@ type command struct {
 	args  []string
 	after []string // the texts after the bars
 
-	options                     planapi.Options
+	options                     plan.Options
 	alone, back, both           bool
 	full, findings              bool
 	survey, role                string
@@ -144,7 +143,7 @@ func (p *player) parse(line string) command {
 	parts := strings.Split(line, " | ")
 	words := strings.Fields(parts[0])
 	c := command{name: words[0], after: parts[1:]}
-	c.options = planapi.Options{Offline: c.name == "offline", Group: "g", Flags: []string{"-f", "specs"}}
+	c.options = plan.Options{Offline: c.name == "offline", Group: "g", Flags: []string{"-f", "specs"}}
 	flags := flag.NewFlagSet(c.name, flag.ContinueOnError)
 	path := func(to *string, name, usage string) {
 		flags.Func(name, usage, func(value string) error { *to = filepath.Join(p.dir, value); return nil })
@@ -192,12 +191,12 @@ func (p *player) do(c command) {
 			p.review(c, p.base, next)
 		}
 	case "tables":
-		o := planapi.MigrationOptions{Database: "db", Role: c.role, Offline: p.cluster == nil, Schemas: c.options.Schemas}
-		sql, err := kafka.PreviewTables(p.t.Context(), p.config(o.Offline), p.plans(p.edited(c.after)), o)
+		o := plan.MigrationOptions{Database: "db", Role: c.role, Offline: p.cluster == nil, Schemas: c.options.Schemas}
+		sql, err := plan.Migration(p.t.Context(), p.config(o.Offline), p.plans(p.edited(c.after)), o)
 		p.out.WriteString(sql)
 		p.failed(err)
 	case "schemas":
-		files, err := kafka.PreviewSchemas(p.t.Context(), p.config(false), p.plans(p.edited(c.after)))
+		files, err := plan.SchemaFiles(p.t.Context(), p.config(false), p.plans(p.edited(c.after)))
 		p.failed(err)
 		for _, f := range files {
 			p.printf("%s: %s in place of %s", f.Topic, f.Name, f.Replaces)
@@ -302,16 +301,16 @@ func (p *player) review(c command, next, base string) {
 	cfg := p.config(o.Offline)
 	cfg.KeepOpen = o.KeepOpen
 	plans := p.plans(next)
-	var report *planapi.Report
+	var report *plan.Report
 	var err error
 	if c.survey == "" {
-		report, err = kafka.Preview(p.t.Context(), cfg, plans, p.plans(base), o)
+		report, err = plan.Preview(p.t.Context(), cfg, plans, p.plans(base), o)
 	} else {
 		cfg.Writers = plans
-		in, unreachable := kafka.Inspect(p.t.Context(), cfg, plans)
+		in, unreachable := supervisor.Inspect(p.t.Context(), cfg, plans)
 		p.must(unreachable)
 		defer in.Close()
-		report, err = plan.Online(p.t.Context(), inspector{in}, database{p, c.survey}, plans, p.plans(base), o)
+		report, err = plan.Online(p.t.Context(), in, database{p, c.survey}, plans, p.plans(base), o)
 	}
 	if p.failed(err) {
 		return
@@ -322,7 +321,7 @@ func (p *player) review(c command, next, base string) {
 	p.print(report, c.full)
 }
 
-func (p *player) print(report *planapi.Report, full bool) {
+func (p *player) print(report *plan.Report, full bool) {
 	for _, entry := range report.Pipelines {
 		p.printf("%s", strings.TrimSuffix(fmt.Sprintf("%s: %s: %s", entry.Name, entry.Action, entry.Summary), ": "))
 		for _, d := range entry.Details {
@@ -354,15 +353,6 @@ func (p *player) print(report *planapi.Report, full bool) {
 		}
 	}
 }
-
-// inspector is a plan.Inspector for specs without second stages.
-type inspector struct{ *kafka.Inspector }
-
-func (in inspector) Check(ctx context.Context, plans, _ []*planner.Plan, sample int) ([]preflight.Report, error) {
-	return in.Inspector.Check(ctx, plans, sample)
-}
-
-func (inspector) Group(p *planner.Plan) string { return "g." + p.Spec.Identity() }
 
 // database prints each question, and answers it with the survey in a file. If that has Creates, the table does not exist.
 type database struct {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
 )
@@ -19,7 +18,7 @@ type change struct {
 	otherSchemas bool // the base has other schemas for its topics
 
 	fields   []specfields.Change // those that differ from the base
-	entry    planapi.Pipeline
+	entry    Pipeline
 	findings []finding.Finding   // about the change
 	state    []finding.Finding   // about next, whatever came before it
 	lost     map[string][]column // the fields that results lose, by sink
@@ -51,7 +50,7 @@ func (c *change) compare() {
 		c.describeRemoved()
 		return
 	}
-	c.entry = planapi.Pipeline{Name: c.next.Spec.Name}
+	c.entry = Pipeline{Name: c.next.Spec.Name}
 	if c.base != nil && !c.same {
 		c.compareWithBase()
 	}
@@ -99,18 +98,18 @@ func (c *change) hasBase() bool {
 	return c.base != nil || c.Based && !slices.Contains(c.Invalid, c.next.id())
 }
 
-func (c *change) action() planapi.Action {
+func (c *change) action() Action {
 	switch {
 	case c.Offline && !c.hasBase():
-		return planapi.Unknown
+		return Unknown
 	case c.base == nil && c.next.deployed == nil:
-		return planapi.Add
+		return Add
 	case len(c.entry.Details) > 0:
-		return planapi.Change
+		return Change
 	case c.base == nil && c.hasBase(): // it was removed from the base, or another spec has it
-		return planapi.Add
+		return Add
 	}
-	return planapi.Keep
+	return Keep
 }
 
 // report adds a finding about the change, at a path of the new version.
@@ -123,10 +122,10 @@ func (c *change) has(code finding.Code) bool {
 }
 
 func (c *change) detail(name, format string, args ...any) {
-	c.addDetail(planapi.Detail{Name: name, Text: fmt.Sprintf(format, args...)})
+	c.addDetail(Detail{Name: name, Text: fmt.Sprintf(format, args...)})
 }
 
-func (c *change) addDetail(d planapi.Detail) {
+func (c *change) addDetail(d Detail) {
 	if !slices.Contains(c.entry.Details, d) {
 		c.entry.Details = append(c.entry.Details, d)
 	}

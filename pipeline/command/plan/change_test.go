@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
@@ -25,7 +24,7 @@ func TestChangesAreNamed(t *testing.T) {
 			const registries = "registries: {a: {url: 'http://localhost:1'}}\n"
 			return []*planner.Plan{testkit.Parsed(t, registries+"pipelines: {p: {"+strings.ReplaceAll(pipeline, "$", value)+"}}")}
 		}
-		report, err := Offline(t.Context(), plans(next), plans(old), planapi.Options{Offline: true, Based: true})
+		report, err := Offline(t.Context(), plans(next), plans(old), Options{Offline: true, Based: true})
 		if err != nil {
 			t.Fatal(err)
 		}

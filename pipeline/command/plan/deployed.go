@@ -105,7 +105,7 @@ func (w *online) stillRead(ctx context.Context, v *version, commits cluster.Comm
 
 // assigned returns the topics that the members of a group have.
 func (w *online) assigned(ctx context.Context, v *version) (topics []string) {
-	members, _ := w.Cluster().Members(ctx, w.Group(v.Plan))
+	members, _ := w.Cluster().Members(ctx, w.Config.GroupOf(v.Plan))
 	for _, m := range members {
 		if assignment, ok := m.Assigned.AsConsumer(); ok {
 			for _, t := range assignment.Topics {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/internal/specfields"
@@ -17,16 +16,16 @@ import (
 
 func (c *change) describe(harmless []openwindows.Cost) {
 	switch c.entry.Action {
-	case planapi.Add:
+	case Add:
 		c.entry.Summary = "new; " + c.startText()
 		c.describeNew()
-	case planapi.Change:
+	case Change:
 		c.entry.Summary = c.changeText()
 		for _, k := range harmless {
 			c.detail("open windows", "%s", k.Text)
 		}
 	}
-	if len(c.next.creates) > 0 && c.entry.Action != planapi.Keep {
+	if len(c.next.creates) > 0 && c.entry.Action != Keep {
 		c.detail("creates", "%s", list(c.next.creates))
 		var sinks []string
 		for _, settings := range sortedKeys(c.next.newSinks) {

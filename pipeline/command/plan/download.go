@@ -11,13 +11,13 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/formats"
 	"github.com/aggrun/aggrun/pipeline/format/plainjson"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/pipeline/startup/preflight"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -25,12 +25,19 @@ import (
 
 // SchemaFiles returns a file for each topic that the plans read, by name. It leaves out their own
 // results, whose fields follow from the specs.
-func SchemaFiles(ctx context.Context, from Inspector, plans []*planner.Plan) ([]planapi.SchemaFile, error) {
-	reports, err := from.Check(ctx, plans, plans, fewRecords)
+func SchemaFiles(ctx context.Context, cfg supervisor.Config, plans []*planner.Plan) ([]SchemaFile, error) {
+	cfg.Writers = plans
+	return inspecting(ctx, cfg, plans, func(ctx context.Context, in *supervisor.Inspector) ([]SchemaFile, error) {
+		return downloadSchemas(ctx, in, plans)
+	})
+}
+
+func downloadSchemas(ctx context.Context, from *supervisor.Inspector, plans []*planner.Plan) ([]SchemaFile, error) {
+	reports, err := from.Check(ctx, plans, fewRecords)
 	if err != nil {
 		return nil, err
 	}
-	files := map[string]planapi.SchemaFile{}
+	files := map[string]SchemaFile{}
 	add := func(reader *planner.Plan, a *preflight.Topic) (err error) {
 		if files[a.Name].Text == nil && !slices.ContainsFunc(plans, func(p *planner.Plan) bool { return p.Writes(a.Name) }) {
 			files[a.Name], err = schemaFile(ctx, from, reader, a)
@@ -39,7 +46,7 @@ func SchemaFiles(ctx context.Context, from Inspector, plans []*planner.Plan) ([]
 	}
 	for i, plan := range plans {
 		if _, err := from.Schemas(plan); err != nil {
-			return nil, fmt.Errorf("pipeline %s: %w", plan.Spec.Name, err)
+			return nil, supervisor.Named(plan, err)
 		}
 		for _, a := range reports[i].Topics {
 			if err := add(plan, a); err != nil {
@@ -52,15 +59,15 @@ func SchemaFiles(ctx context.Context, from Inspector, plans []*planner.Plan) ([]
 			}
 		}
 	}
-	var all []planapi.SchemaFile
+	var all []SchemaFile
 	for _, name := range sortedKeys(files) {
 		all = append(all, files[name])
 	}
 	return all, nil
 }
 
-func schemaFile(ctx context.Context, from Inspector, plan *planner.Plan, a *preflight.Topic) (planapi.SchemaFile, error) {
-	f := planapi.SchemaFile{Topic: a.Name, Name: a.Name + avroFile, Replaces: a.Name + jsonFile, Problem: "it has no schema and no records"}
+func schemaFile(ctx context.Context, from *supervisor.Inspector, plan *planner.Plan, a *preflight.Topic) (SchemaFile, error) {
+	f := SchemaFile{Topic: a.Name, Name: a.Name + avroFile, Replaces: a.Name + jsonFile, Problem: "it has no schema and no records"}
 	source := plan.Spec.Sources[a.Source]
 	values := valuesOfTail(a.Tail)
 	switch examples := examplesOf(values); {
@@ -71,7 +78,7 @@ func schemaFile(ctx context.Context, from Inspector, plan *planner.Plan, a *pref
 		f.Problem = "no file is needed, because the spec names its schema"
 		return f, nil
 	case len(examples) > 0 && (source.Format.Schemaless() || len(a.Schemas) == 0 && !slices.ContainsFunc(values, hasSchemaID)):
-		return planapi.SchemaFile{Topic: a.Name, Name: f.Replaces, Replaces: f.Name, Text: examples}, nil
+		return SchemaFile{Topic: a.Name, Name: f.Replaces, Replaces: f.Name, Text: examples}, nil
 	}
 	types := a.Schemas
 	if len(types) > 0 && !slices.ContainsFunc(types, isNotAvro) {
@@ -101,7 +108,7 @@ func isNotAvro(s *format.Schema) bool { return formats.OfSchema(s).Extension != 
 
 // withText completes the file of some types of records. One that is not Avro holds the latest schema as it is
 // registered, if these types and no others are read from it again.
-func withText(f planapi.SchemaFile, types []*format.Schema, latest *format.Schema) (_ planapi.SchemaFile, err error) {
+func withText(f SchemaFile, types []*format.Schema, latest *format.Schema) (_ SchemaFile, err error) {
 	if !slices.ContainsFunc(types, isNotAvro) {
 		f.Text, err = avroText(types)
 		return f, err

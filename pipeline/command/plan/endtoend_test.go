@@ -16,10 +16,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/broker/embedded/testcluster"
+	"github.com/aggrun/aggrun/pipeline/command/plan"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/commandtest"
@@ -318,7 +318,7 @@ func newStage(t *testing.T) *stage { return &stage{Stage: commandtest.New(t)} }
 // review says what a spec is compared with. It is offline if there are schemas.
 type review struct{ base, schemas string }
 
-func (s *stage) plan(path string, how review) *planapi.Report {
+func (s *stage) plan(path string, how review) *plan.Report {
 	s.T.Helper()
 	s.loading.Lock()
 	cfg, plans := s.Load(path)
@@ -327,14 +327,14 @@ func (s *stage) plan(path string, how review) *planapi.Report {
 		_, base = s.Load(how.base)
 	}
 	s.loading.Unlock()
-	o := planapi.Options{Based: how.base != "", Offline: how.schemas != "", Schemas: how.schemas, Group: cfg.Group}
+	o := plan.Options{Based: how.base != "", Offline: how.schemas != "", Schemas: how.schemas, Group: cfg.Group}
 	if !o.Offline {
 		o.Registries = cfg.Registries
 	}
-	report, err := kafka.Preview(s.Context(), cfg, plans, base, o)
+	report, err := plan.Preview(s.Context(), cfg, plans, base, o)
 	if err != nil {
 		s.T.Errorf("%s: %v", path, err)
-		return &planapi.Report{}
+		return &plan.Report{}
 	}
 	return report
 }
@@ -372,7 +372,7 @@ func (s *stage) checkPlan(name, want, path string, how review) {
 func (s *stage) download(folder, path string) {
 	s.T.Helper()
 	cfg, plans := s.Load(path)
-	files, err := kafka.PreviewSchemas(s.Context(), cfg, plans)
+	files, err := plan.SchemaFiles(s.Context(), cfg, plans)
 	s.Must(err)
 	for _, f := range files {
 		if f.Text == nil {

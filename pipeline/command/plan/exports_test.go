@@ -7,15 +7,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/export/postgres"
 	"github.com/aggrun/aggrun/pipeline/export/table"
 	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 // fakeDatabase gives the same answer about every table.
@@ -28,11 +27,6 @@ func (f fakeDatabase) Survey(context.Context, postgres.Wanted) (postgres.Survey,
 	return f.survey, f.err
 }
 
-// groupOnly is an Inspector that knows only the name of the group.
-type groupOnly struct{ Inspector }
-
-func (groupOnly) Group(*planner.Plan) string { return "g.p" }
-
 // What the specs alone show is tried in the script export-plan.txtar of cmd/aggrun.
 func TestFindingsOfSurveys(t *testing.T) {
 	f := func(settings string, database fakeDatabase, want ...string) {
@@ -41,7 +35,7 @@ func TestFindingsOfSurveys(t *testing.T) {
 			"pipelines: {p: {source: a, sink: out, window: 1s, aggregates: {n: count()}, export: {table: t, "+settings+"}}}")
 		v := &version{Plan: plan, topics: []*topic{{name: "a"}}}
 		v.export = exportState{surveys: map[table.Name]postgres.Survey{}, trimmed: []string{"out"}}
-		w := &online{Inspector: groupOnly{}, databases: database}
+		w := &online{Inspector: &supervisor.Inspector{Config: supervisor.Config{Group: "g"}}, databases: database}
 		v.export.failure = w.survey(t.Context(), v, v.exportTables()[0], "cluster")
 		c := &change{review: &review{}, next: v}
 		c.checkExport()
@@ -100,7 +94,7 @@ func TestCommentsCannotBeEnded(t *testing.T) {
 }
 
 // planOfWideTables checks the export of some topics that have a number of fields each, into tables that do not exist.
-func planOfWideTables(t *testing.T, topics, fields int, o planapi.Options) []finding.Finding {
+func planOfWideTables(t *testing.T, topics, fields int, o Options) []finding.Finding {
 	plan := testkit.Parsed(t, "databases: {main: {postgres: {env: URL}}}\n"+
 		"pipelines: {p: {source: 't*', sink: 'out-{topic}', window: 1s, operations: [min, mean, max, stdev, median], export: '{topic}'}}")
 	var described []preflight.Described
@@ -141,7 +135,7 @@ func TestLimitsOfPostgreSQL(t *testing.T) {
 		319: "error: Pipeline p could not export to table t0: it needs 1,602 columns, and PostgreSQL allows 1,600.",
 	} {
 		got := ""
-		for _, f := range planOfWideTables(t, 1, fields, planapi.Options{}) {
+		for _, f := range planOfWideTables(t, 1, fields, Options{}) {
 			if f.Code == finding.ExportBlocked {
 				got += fmt.Sprintf("%v: %s", f.Severity, f.Message)
 			}
@@ -155,7 +149,7 @@ func TestLimitsOfPostgreSQL(t *testing.T) {
 func TestLongStatementsAreAbbreviated(t *testing.T) {
 	f := func(topics, fields int, brief bool, wantFindings int, want string) {
 		t.Helper()
-		found := planOfWideTables(t, topics, fields, planapi.Options{Brief: brief})
+		found := planOfWideTables(t, topics, fields, Options{Brief: brief})
 		if len(found) != wantFindings || !strings.Contains(found[0].Message, want) {
 			t.Fatalf("got %v, want %d with %q", found, wantFindings, want)
 		}

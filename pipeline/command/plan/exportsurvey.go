@@ -64,7 +64,7 @@ func (w *online) surveyExports(ctx context.Context, versions []*version) error {
 
 func (w *online) survey(ctx context.Context, v *version, t *exportTable, clusterID string) error {
 	wanted := postgres.Wanted{
-		Export: v.Spec.Export, Group: groupname.OfExport(w.Group(v.Plan)), ClusterID: clusterID,
+		Export: v.Spec.Export, Group: groupname.OfExport(w.Config.GroupOf(v.Plan)), ClusterID: clusterID,
 		Name: t.name, Sinks: t.sinks, Columns: t.columns,
 	}
 	survey, err := w.databases.Survey(ctx, wanted)

@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/command/plan"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 )
 
@@ -56,7 +56,7 @@ func TestEndToEndPlanOfExportWithoutDatabase(t *testing.T) {
 
 	// The columns of plain JSON come from recent records.
 	cfg, plans := s.Load(next)
-	sql, err := kafka.PreviewTables(s.Context(), cfg, plans, planapi.MigrationOptions{Database: "main"})
+	sql, err := plan.Migration(s.Context(), cfg, plans, plan.MigrationOptions{Database: "main"})
 	if err != nil || !strings.Contains(sql, `"mean_kwh" double precision`) {
 		t.Errorf("the table lacks a field of the records: %v\n%s", err, sql)
 	}

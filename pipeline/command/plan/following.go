@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
@@ -21,7 +20,7 @@ import (
 // findFallbacks reports the first stages that a worker could not follow if it started now.
 func (w *online) findFallbacks(ctx context.Context, v *version) error {
 	follower := stages.NewFollower(v.Plan, v.writers, false)
-	_, standings, err := w.Cluster().FollowStages(ctx, follower, w.Group, time.Hour, cluster.NewClock())
+	_, standings, err := w.Cluster().FollowStages(ctx, follower, w.Config.GroupOf, time.Hour, cluster.NewClock())
 	if err != nil {
 		return err
 	}
@@ -35,7 +34,7 @@ func (w *online) findFallbacks(ctx context.Context, v *version) error {
 		commands := advice.Commands{Flags: w.options.Flags}.ForFile(v.Spec.Name, v.Spec.Pos("").File, w.options.Group)
 		problem := s.HiddenFinding(commands)
 		if fallsBack {
-			problem = s.FallbackFinding(w.Group(s.Writer), commands)
+			problem = s.FallbackFinding(w.Config.GroupOf(s.Writer), commands)
 		}
 		f := finding.New(problem.Code, "%s", problem.Text()).Keyed(s.Topic, s.Fallback)
 		if s.Fallback == stages.Denied || s.HiddenTopics > 0 {
@@ -107,6 +106,6 @@ func (c *change) restoreStageWarnings() {
 func (r *review) changesWriterOf(topic string) bool {
 	return slices.ContainsFunc(r.changes, func(c *change) bool {
 		writes := c.next != nil && c.next.Writes(topic) || c.base != nil && c.base.Writes(topic)
-		return writes && c.entry.Action != planapi.Keep
+		return writes && c.entry.Action != Keep
 	})
 }

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/command/acls"
+	"github.com/aggrun/aggrun/pipeline/command/plan"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
@@ -27,10 +27,10 @@ func TestEscapeMakesATopicAGlob(t *testing.T) {
 		w := world.New(t, 1, map[string]int32{"eu.sales": 1})
 		cfg := program.Config(w, "plan")
 		cfg.Registries = nil
-		if all := kafka.ACLs(cfg, plans); !slices.ContainsFunc(all, func(a kafka.ACL) bool { return a.Name == "eu" && a.Prefixed }) {
+		if all := acls.ForRun(cfg, plans); !slices.ContainsFunc(all, func(a acls.ACL) bool { return a.Name == "eu" && a.Prefixed }) {
 			t.Errorf("no ACL covers eu.sales: %v", all)
 		}
-		report, err := kafka.Preview(t.Context(), cfg, plans, nil, planapi.Options{})
+		report, err := plan.Preview(t.Context(), cfg, plans, nil, plan.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

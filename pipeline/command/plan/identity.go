@@ -3,7 +3,6 @@ package plan
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/groupname"
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
@@ -86,7 +85,7 @@ func (c *change) checkShards() {
 // describeRemoved names what a pipeline leaves behind. Only aggrun reset deletes it.
 func (c *change) describeRemoved() {
 	name, sinks := c.base.Spec.Name, c.base.allSinksOf(c.base.topics)
-	c.entry = planapi.Pipeline{Name: name, Action: planapi.Remove, Summary: "removed; its topics and its offsets stay"}
+	c.entry = Pipeline{Name: name, Action: Remove, Summary: "removed; its topics and its offsets stay"}
 	f := finding.New(finding.PipelineRemoved, "Pipeline %s is removed.", name)
 	c.detail("leaves", "consumer group %s, whose offsets expire after offsets.retention.minutes", groupname.Of(c.Group, c.base.id()))
 	if len(sinks) > 0 {

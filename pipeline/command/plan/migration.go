@@ -7,22 +7,23 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/export/table"
+	"github.com/aggrun/aggrun/pipeline/startup/preflight"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 // This file writes the SQL that `aggrun schema tables` prints.
 
-// Migration returns the SQL that creates the tables of one database. plans are all those of the specs, since they
-// decide which topics a pattern takes. If from is nil, the schemas of topics come from o.Schemas.
-func Migration(ctx context.Context, from Inspector, plans []*planner.Plan, o planapi.MigrationOptions) (string, error) {
+// Migration returns the SQL that creates the tables of one database, as `aggrun schema tables` prints it. plans are all those
+// of the specs, since they decide which topics a pattern takes. With o.Offline, the schemas of topics come from o.Schemas.
+func Migration(ctx context.Context, cfg supervisor.Config, plans []*planner.Plan, o MigrationOptions) (string, error) {
 	versions := slices.DeleteFunc(versionsOf(plans), func(v *version) bool {
 		return !v.Spec.Export.Enabled() || v.Spec.Export.To != o.Database
 	})
-	if err := findSchemas(ctx, from, versions, plans, o.Schemas); err != nil {
+	if err := findSchemas(ctx, cfg, versions, plans, o); err != nil {
 		return "", err
 	}
 	m := &migration{role: o.Role}
@@ -32,21 +33,23 @@ func Migration(ctx context.Context, from Inspector, plans []*planner.Plan, o pla
 	return m.text(), nil
 }
 
-func findSchemas(ctx context.Context, from Inspector, versions []*version, plans []*planner.Plan, folder string) error {
-	if from == nil {
-		w, err := newOffline(plans, nil, folder)
+func findSchemas(ctx context.Context, cfg supervisor.Config, versions []*version, plans []*planner.Plan, o MigrationOptions) error {
+	if o.Offline {
+		w, err := newOffline(plans, nil, o.Schemas)
 		if err != nil {
 			return err
 		}
 		return w.inspect(ctx, versions)
 	}
-	for _, v := range versions {
-		if _, err := from.Schemas(v.Plan); err != nil {
-			return fmt.Errorf("pipeline %s: %w", v.Spec.Name, err)
+	_, err := inspecting(ctx, cfg, plans, func(ctx context.Context, in *supervisor.Inspector) (map[*version]preflight.Report, error) {
+		for _, v := range versions {
+			if _, err := in.Schemas(v.Plan); err != nil {
+				return nil, supervisor.Named(v.Plan, err)
+			}
 		}
-	}
-	w := &online{Inspector: from, tails: map[string]*cluster.Tail{}}
-	_, err := w.check(ctx, versions)
+		w := &online{Inspector: in, tails: map[string]*cluster.Tail{}}
+		return w.check(ctx, versions)
+	})
 	return err
 }
 

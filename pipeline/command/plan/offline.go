@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
@@ -31,7 +30,7 @@ type offline struct {
 }
 
 // Offline reviews plans without a connection.
-func Offline(ctx context.Context, plans, base []*planner.Plan, o planapi.Options) (*planapi.Report, error) {
+func Offline(ctx context.Context, plans, base []*planner.Plan, o Options) (*Report, error) {
 	w, err := newOffline(plans, base, o.Schemas)
 	if err != nil {
 		return nil, err
@@ -73,7 +72,7 @@ func newOffline(plans, base []*planner.Plan, folder string) (*offline, error) {
 	return w, nil
 }
 
-func (w *offline) unchecked(o planapi.Options) []string {
+func (w *offline) unchecked(o Options) []string {
 	all := []string{"topics and their settings, offsets, sink contents, and recent records (these require access to the cluster)"}
 	if !w.given && w.needsFiles {
 		all = append(all, "the fields of topics (give --schemas)")

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/internal/retry"
@@ -18,29 +17,21 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/startup/localrun"
 	"github.com/aggrun/aggrun/pipeline/startup/preflight"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// Inspector reads a cluster, and runs the checks of startup.
-type Inspector interface {
-	// Check returns a report for each plan. writers are all plans of their specs.
-	Check(ctx context.Context, plans, writers []*planner.Plan, sample int) ([]preflight.Report, error)
-	Cluster() *cluster.Client
-	Schemas(*planner.Plan) (*cluster.Schemas, error)
-	Group(*planner.Plan) string
-}
-
 // online is the world of a cluster.
 type online struct {
-	Inspector
-	options   planapi.Options
+	*supervisor.Inspector
+	options   Options
 	databases Databases
 	listed    kadm.TopicDetails
 	tails     map[string]*cluster.Tail // the recent records that all versions are tried on
 }
 
 // Online reviews plans against a cluster, and against the databases of their exports.
-func Online(ctx context.Context, from Inspector, databases Databases, plans, base []*planner.Plan, o planapi.Options) (*planapi.Report, error) {
+func Online(ctx context.Context, from *supervisor.Inspector, databases Databases, plans, base []*planner.Plan, o Options) (*Report, error) {
 	w := &online{Inspector: from, databases: databases, options: o, tails: map[string]*cluster.Tail{}}
 	report, err := run(ctx, w, plans, base, o)
 	if err == nil && !o.Based {
@@ -115,7 +106,9 @@ func (w *online) check(ctx context.Context, versions []*version) (map[*version]p
 	for _, v := range versions {
 		plans = append(plans, v.Plan)
 	}
-	reports, err := w.Check(ctx, plans, versions[0].writers, fewRecords)
+	in := *w.Inspector
+	in.Config.Writers = versions[0].writers
+	reports, err := in.Check(ctx, plans, fewRecords)
 	byVersion := map[*version]preflight.Report{}
 	for i, v := range versions {
 		byVersion[v], v.findings, v.positions = reports[i], reports[i].Findings, reports[i].Positions

@@ -3,7 +3,6 @@ package plan
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 )
 
@@ -41,7 +40,7 @@ func (r *review) checkStagesBeside(others []*version) (found []finding.Finding) 
 	selected := len(r.changes)
 	for _, v := range others {
 		v.addAwaited()
-		r.changes = append(r.changes, &change{review: r, next: v, entry: planapi.Pipeline{Name: v.Spec.Name, Action: planapi.Keep}})
+		r.changes = append(r.changes, &change{review: r, next: v, entry: Pipeline{Name: v.Spec.Name, Action: Keep}})
 	}
 	r.checkStages()
 	unselected := r.changes[selected:]

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
@@ -16,7 +15,7 @@ func TestOpenWindowsOffline(t *testing.T) {
 	f := func(from, to string, keep bool, want, says string) {
 		t.Helper()
 		plans := func(text string) []*planner.Plan { return []*planner.Plan{testkit.Parsed(t, text)} }
-		report, err := Offline(t.Context(), plans(strings.Replace(base, from, to, 1)), plans(base), planapi.Options{Offline: true, Based: true, KeepOpen: keep})
+		report, err := Offline(t.Context(), plans(strings.Replace(base, from, to, 1)), plans(base), Options{Offline: true, Based: true, KeepOpen: keep})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,7 +1,6 @@
-// Package plan works out what deploying a set of specs would do. It is the logic of `aggrun plan`, which calls it
-// through pipeline/kafka and prints the report.
+// Package plan works out what deploying a set of specs would do. It is the logic of `aggrun plan`. Begin with Preview.
 //
-//	plans, and the plans of --base -> Online or Offline -> planapi.Report
+//	plans, and the plans of --base -> Online or Offline -> Report
 //
 // The interface world hides where the knowledge about topics comes from. Online asks the cluster and preflight.Check
 // (online.go), whereas Offline reads a folder of schemas (offline.go). The checks are the same in both cases. Begin
@@ -23,7 +22,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
@@ -48,13 +46,13 @@ const (
 
 // review is one run of the checks.
 type review struct {
-	planapi.Options
+	Options
 	changes  []*change
 	ofOthers []finding.Finding // about pipelines that Only leaves out
 }
 
 // run reviews plans. base may be empty.
-func run(ctx context.Context, w world, plans, base []*planner.Plan, o planapi.Options) (*planapi.Report, error) {
+func run(ctx context.Context, w world, plans, base []*planner.Plan, o Options) (*Report, error) {
 	r := &review{Options: o}
 	selected, selectedBase, others := r.selectVersions(versionsOf(plans), versionsOf(base))
 	r.pairByID(selected, selectedBase)
@@ -98,13 +96,13 @@ func (r *review) versions(wanted func(*change) bool) (all []*version) {
 	return all
 }
 
-func (r *review) report() *planapi.Report {
-	out := &planapi.Report{Findings: r.ofOthers}
+func (r *review) report() *Report {
+	out := &Report{Findings: r.ofOthers}
 	for _, c := range r.changes {
 		out.Pipelines = append(out.Pipelines, c.entry)
 		out.Findings = slices.Concat(out.Findings, c.findings, c.state)
 	}
-	slices.SortStableFunc(out.Pipelines, func(a, b planapi.Pipeline) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(out.Pipelines, func(a, b Pipeline) int { return cmp.Compare(a.Name, b.Name) })
 	out.Findings = r.mergeTopics(finding.Sort(out.Findings))
 	return out
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format"
@@ -84,7 +83,7 @@ func TestSchemaFilesOfOtherFormats(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		file, err := withText(planapi.SchemaFile{Topic: "a"}, []*format.Schema{schema}, nil)
+		file, err := withText(SchemaFile{Topic: "a"}, []*format.Schema{schema}, nil)
 		if got := file.Name + ": " + string(file.Text) + file.Problem; err != nil || !strings.HasPrefix(got, want) {
 			t.Errorf("got %s, %v; want %s", got, err, want)
 		}

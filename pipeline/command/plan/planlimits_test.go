@@ -5,10 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/command/plan"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
@@ -146,7 +145,7 @@ func TestPlanSeesResultsThatAreTooLarge(t *testing.T) {
 	} {
 		text := fmt.Sprintf(`pipelines: {p: {source: {topics: tel-0, format: json, time: {field: at, unit: ms}, fields: %q}, `+
 			`window: 1s, operations: [min, mean, max, first], sink: {%s}}}`, c.fields, c.sink)
-		report, err := kafka.Preview(t.Context(), program.Config(w, "plan"), []*planner.Plan{testkit.Parsed(t, text)}, nil, planapi.Options{})
+		report, err := plan.Preview(t.Context(), program.Config(w, "plan"), []*planner.Plan{testkit.Parsed(t, text)}, nil, plan.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

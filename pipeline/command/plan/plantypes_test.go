@@ -6,10 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/command/plan"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
@@ -45,7 +44,7 @@ func TestPlanWarnsOfChangedFieldTypes(t *testing.T) {
 				w.PutAs(fmt.Sprintf(schema, typ), "dome", 0, "", at, world.Fields{"wind": 1.0, "temperature": values[typ]})
 			}
 			plans := []*planner.Plan{testkit.Parsed(t, "pipelines: {p: {source: {topics: dome"+c.source+"}, window: 1s, operations: max}}")}
-			report, err := kafka.Preview(t.Context(), program.Config(w, "plan"), plans, plans, planapi.Options{Based: true})
+			report, err := plan.Preview(t.Context(), program.Config(w, "plan"), plans, plans, plan.Options{Based: true})
 			if err != nil {
 				t.Fatal(err)
 			}

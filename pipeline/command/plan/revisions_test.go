@@ -13,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
+	"github.com/aggrun/aggrun/pipeline/command/plan"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
@@ -138,8 +138,8 @@ type verdict struct{ text, codes string }
 // verdicts reviews some plans, and returns the verdicts by name. base may be nil.
 func verdicts(t *testing.T, cfg kafka.Config, next, base []*planner.Plan, offline bool) map[string]verdict {
 	t.Helper()
-	o := planapi.Options{Offline: offline, Based: base != nil, KeepOpen: cfg.KeepOpen}
-	report, err := kafka.Preview(t.Context(), cfg, next, base, o)
+	o := plan.Options{Offline: offline, Based: base != nil, KeepOpen: cfg.KeepOpen}
+	report, err := plan.Preview(t.Context(), cfg, next, base, o)
 	if err != nil {
 		t.Fatal(err)
 	}

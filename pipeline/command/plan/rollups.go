@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
@@ -124,5 +123,5 @@ func addedAfter(positions []checkpoint.Position, size int) (closed int64, added 
 
 // changesOnlyRollups reports whether a deploy adds or removes rollups, and does nothing else.
 func (c *change) changesOnlyRollups() bool {
-	return !slices.ContainsFunc(c.entry.Details, func(d planapi.Detail) bool { return !strings.HasPrefix(d.Name, "rollup") })
+	return !slices.ContainsFunc(c.entry.Details, func(d Detail) bool { return !strings.HasPrefix(d.Name, "rollup") })
 }

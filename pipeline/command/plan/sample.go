@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/startup/localrun"
@@ -150,8 +149,8 @@ func (c *change) describeSample() {
 	if s == nil {
 		return
 	}
-	c.entry.Sample = &planapi.Sample{Used: s.Used, Filtered: s.Filtered, Duplicate: s.Duplicate, Bad: s.Bad, Results: s.Results()}
-	if c.entry.Action == planapi.Keep {
+	c.entry.Sample = &Sample{Used: s.Used, Filtered: s.Filtered, Duplicate: s.Duplicate, Bad: s.Bad, Results: s.Results()}
+	if c.entry.Action == Keep {
 		return
 	}
 	if s.Records() == 0 {

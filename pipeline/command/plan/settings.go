@@ -4,16 +4,15 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // This file shows the values of a spec, and their changes. Package specfields finds them.
 
-func detailsOf(changes []specfields.Change) (details []planapi.Detail) {
+func detailsOf(changes []specfields.Change) (details []Detail) {
 	for _, c := range changes {
-		details = append(details, planapi.Detail{Name: c.Path, Text: arrow(c.Old, c.New), Old: c.Old, New: c.New})
+		details = append(details, Detail{Name: c.Path, Text: arrow(c.Old, c.New), Old: c.Old, New: c.New})
 	}
 	return details
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/export/table"
@@ -127,7 +126,7 @@ func checkSpellings(t *testing.T, schemas string, o spec.Options, paths ...strin
 
 func offlineFindings(t *testing.T, plans, base []*planner.Plan, schemas string) []finding.Finding {
 	t.Helper()
-	report, err := Offline(t.Context(), plans, base, planapi.Options{Offline: true, Based: base != nil, Schemas: schemas})
+	report, err := Offline(t.Context(), plans, base, Options{Offline: true, Based: base != nil, Schemas: schemas})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/startup/preflight"
 )
@@ -111,7 +110,7 @@ func (c *change) reportUnwritten(f finding.Finding) {
 		return isEffect && other.Path == f.Path || other.Code == finding.FieldNotSeen && other.Pos == f.Pos
 	})
 	// A mistake that the deploy does not bring is treated like those of ofLostResults.
-	if c.entry.Action == planapi.Keep && !slices.ContainsFunc(c.next.Exact(), c.changesWriterOf) {
+	if c.entry.Action == Keep && !slices.ContainsFunc(c.next.Exact(), c.changesWriterOf) {
 		f.Severity = finding.Warning
 	}
 	c.findings = append(c.findings, f)

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
@@ -97,7 +96,7 @@ func (c *change) checkStage(source int, from []feed) {
 		}
 		c.checkRegistry(s, f)
 	}
-	if len(from) > 0 && len(from) == len(s.Topics) && slices.ContainsFunc(from, func(f feed) bool { return f.entry.Action != planapi.Keep }) {
+	if len(from) > 0 && len(from) == len(s.Topics) && slices.ContainsFunc(from, func(f feed) bool { return f.entry.Action != Keep }) {
 		c.dropOutdated()
 	}
 }

@@ -3,7 +3,6 @@ package plan
 import (
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
@@ -53,7 +52,7 @@ func (c *change) deployedHas(f finding.Finding) bool {
 	switch {
 	case f.Code == finding.PatternUnused, f.Code == finding.WindowsPartial:
 		return d.namesSameTopics(c.next)
-	case c.entry.Action == planapi.Keep:
+	case c.entry.Action == Keep:
 		return true
 	case len(c.findings) > 0 || slices.Contains(ofOpenWindows, f.Code) || slices.Contains(ofLimits, f.Code) || f.Code == finding.SchemaUnusable:
 		return false

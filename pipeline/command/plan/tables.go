@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/core/checkpoint"
 	"github.com/aggrun/aggrun/pipeline/core/join"
@@ -63,7 +62,7 @@ func (c *change) describeEdits() {
 	c.eachKeptSource(func(old, next *planner.Source) {
 		for _, l := range next.Lookups {
 			before := slices.IndexFunc(old.Lookups, func(o *planner.Lookup) bool { return o.Spec.Name == l.Spec.Name })
-			detail := slices.IndexFunc(c.entry.Details, func(d planapi.Detail) bool { return d.Name == l.Path+" rows" })
+			detail := slices.IndexFunc(c.entry.Details, func(d Detail) bool { return d.Name == l.Path+" rows" })
 			if before >= 0 && detail >= 0 {
 				c.entry.Details[detail].Text = compareRows(old.Lookups[before], l).String()
 			}

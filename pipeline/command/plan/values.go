@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
@@ -17,7 +16,7 @@ import (
 func (c *change) checkValues(sinks []string, kept []both) {
 	differences, compared := c.differences(sinks)
 	if len(differences) > 0 {
-		detail := planapi.Detail{Name: "values", Text: differencesText(differences), WithoutValues: differingFields(differences)}
+		detail := Detail{Name: "values", Text: differencesText(differences), WithoutValues: differingFields(differences)}
 		c.addDetail(detail)
 	}
 	v := valueChanges{c, sinks, differences, compared}

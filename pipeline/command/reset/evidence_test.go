@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/command/reset"
 )
 
 // These tests check that reset deletes a thing only on evidence that the pipeline made it on this cluster.
@@ -129,7 +129,7 @@ func TestEndToEndResetKeepsSubjectsOfOtherClusters(t *testing.T) {
 	// Once both clusters have used a subject, only the user can know.
 	dev.runAll(spec)
 	dev.list(spec).notes("--keep-subjects")
-	dev.mustFind(spec, func(list *kafka.ResetList) error {
+	dev.mustFind(spec, func(list *reset.List) error {
 		list.KeepSubjects()
 		return dev.deleteAll(list)
 	}).keeps("out-value", "--keep-subjects")

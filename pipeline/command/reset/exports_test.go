@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/pipeline/broker/embedded/testcluster"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/command/reset"
 )
 
 // These tests play the part of an export by hand, so that they need no database.
@@ -29,7 +29,7 @@ func (s *stage) exportFrom(topic string) (leave func()) {
 // awaitNoMembers waits until a reset is no longer refused.
 func (s *stage) awaitNoMembers(spec string) {
 	s.T.Helper()
-	testcluster.Eventually(s.T, func() bool { return s.find(spec, func(*kafka.ResetList) error { return nil }) == nil })
+	testcluster.Eventually(s.T, func() bool { return s.find(spec, func(*reset.List) error { return nil }) == nil })
 }
 
 // The spec has no export any more, which does not matter.

@@ -1,7 +1,7 @@
 // Package reset implements `aggrun reset`, which deletes the topics, consumer groups and registry subjects that belong
-// to some pipelines. The command calls it through pipeline/kafka, in two steps, so that the user can confirm first:
+// to some pipelines. It works in two steps, so that the user can confirm first:
 //
-//	plans -> Find -> List -> List.Warnings and List.Notes, for the user to confirm -> List.Delete
+//	plans -> Run -> List -> List.Warnings and List.Notes, for the user to confirm -> List.Delete
 //
 // Find changes nothing. It collects everything that has one of the pipeline's names, and then spares each item unless
 // there is evidence that this pipeline created it on this cluster. A matching name is not enough, and neither is the
@@ -36,10 +36,12 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
+	"github.com/aggrun/aggrun/spec"
 )
 
-// Request says which pipelines are reset, and where.
-type Request struct {
+// request says which pipelines are reset, and where.
+type request struct {
 	Plans    []*planner.Plan
 	All      []*planner.Plan // of the spec files, with Plans
 	Prefix   string          // the --group of their workers
@@ -101,7 +103,7 @@ func (i *Item) keep(format string, args ...any) {
 type List struct {
 	Items []*Item
 
-	request Request
+	request request
 	topics  kadm.TopicDetails                      // all that exist
 	commits map[string]cluster.Commits             // of all groups
 	checked map[stream.Partition]checkpoint.Bounds // of the topics whose records were read
@@ -109,8 +111,38 @@ type List struct {
 	transactionalIDs map[int64]string // by producer id, as far as brokers remember them and show them to us
 }
 
-// Find returns what belongs to the pipelines, or why they must not be reset now.
-func Find(ctx context.Context, r Request) (_ *List, err error) {
+// Run finds the consumer groups, topics and schema subjects that belong to the plans, as `aggrun reset` does. It
+// calls use with the list, and returns the error of that call. Nothing is deleted unless use calls the list's Delete
+// method, which works only until use returns.
+//
+// The relevant fields of cfg are the connections, Group, Writers and Log.
+func Run(ctx context.Context, cfg supervisor.Config, plans []*planner.Plan, use func(*List) error) error {
+	if cfg.Writers == nil {
+		cfg.Writers = plans
+	}
+	in, err := supervisor.Inspect(ctx, cfg, nil) // a reset works without the registries of sources
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	r := request{Plans: plans, All: in.Config.Writers, Prefix: cfg.Group, Cluster: in.Cluster(), Admin: in.Admin(), Log: in.Config.Log}
+	r.Schemas = in.Schemas
+	for _, p := range plans {
+		if r.Registry == nil {
+			if r.Registry, err = in.Config.Registry(p.Spec.Sink.NeedsRegistry(), spec.SinkRegistry); err != nil {
+				return supervisor.Named(p, err)
+			}
+		}
+	}
+	list, err := find(ctx, r)
+	if err != nil {
+		return in.Config.Explain(err)
+	}
+	return use(list)
+}
+
+// find returns what belongs to the pipelines, or why they must not be reset now.
+func find(ctx context.Context, r request) (_ *List, err error) {
 	l := &List{request: r}
 	if l.topics, err = r.Cluster.List(ctx, 0); err != nil {
 		return nil, cluster.Denied(err, "list topics")

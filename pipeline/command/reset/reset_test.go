@@ -13,9 +13,12 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/aggrun/aggrun/pipeline/broker/embedded/testcluster"
+	"github.com/aggrun/aggrun/pipeline/command/reset"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/commandtest"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 // These tests check what a reset refuses, what it keeps for others, and how it deletes the rest.
@@ -81,7 +84,7 @@ func TestEndToEndResetOfTopicThatChanges(t *testing.T) {
 	s.fillMeters()
 	spec := s.meters("sink: MY-out")
 	s.runAll(spec)
-	err := s.find(spec, func(list *kafka.ResetList) error {
+	err := s.find(spec, func(list *reset.List) error {
 		s.Produce(&kgo.Record{Topic: s.Prefix + "out", Value: []byte("new")})
 		return s.deleteAll(list)
 	})
@@ -112,8 +115,8 @@ func TestEndToEndResetStartsOver(t *testing.T) {
 func (s *stage) overwrite(spec string) {
 	s.T.Helper()
 	cfg, plans := s.Load(spec)
-	request := kafka.BackfillRequest{From: time.Now().Add(-time.Hour), To: time.Now(), Mode: kafka.BackfillOverwrite}
-	_, err := kafka.Backfill(s.Context(), cfg, plans, request)
+	request := backfill.Request{From: time.Now().Add(-time.Hour), To: time.Now(), Mode: backfill.Overwrite}
+	_, err := supervisor.Backfill(s.Context(), cfg, plans, request)
 	s.Must(err)
 }
 
@@ -161,7 +164,7 @@ func TestResetAfterAWorkerHasStarted(t *testing.T) {
 	s.fillMeters()
 	spec := s.meters("sink: MY-out")
 	s.runAll(spec)
-	err := s.find(spec, func(list *kafka.ResetList) error {
+	err := s.find(spec, func(list *reset.List) error {
 		defer s.startWorker(spec)()
 		testcluster.Eventually(t, func() bool {
 			groups, err := s.Admin.DescribeGroups(s.Context(), s.Expand(ofWorkers))
@@ -203,7 +206,7 @@ func TestResetOfGroupThatHasExpiredMeanwhile(t *testing.T) {
 	s.fillMeters()
 	spec := s.meters("sink: MY-out, series: meter, aggregates: {used: increase(kwh)}")
 	s.runAll(spec)
-	s.mustFind(spec, func(list *kafka.ResetList) error {
+	s.mustFind(spec, func(list *reset.List) error {
 		s.ExpireOffsets()
 		return s.deleteAll(list)
 	})
@@ -217,7 +220,7 @@ func TestResetWaitsUntilTopicsAreGone(t *testing.T) {
 	spec := s.meters("sink: MY-out, on_error: skip")
 	s.runAll(spec)
 	s.Embedded.Fake().Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DeleteTopics}, Err: kerr.UnknownTopicOrPartition}) // The topic stays.
-	s.mustFind(spec, func(list *kafka.ResetList) error {
+	s.mustFind(spec, func(list *reset.List) error {
 		ended := make(chan error, 1)
 		go func() { ended <- s.deleteAll(list) }()
 		s.leftAre("m out")

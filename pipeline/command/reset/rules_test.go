@@ -34,7 +34,7 @@ func listOf(plan *planner.Plan, items ...*Item) *List {
 		item.Plan = plan
 	}
 	plans := []*planner.Plan{plan}
-	return &List{Items: items, request: Request{Plans: plans, All: plans, Prefix: "g"}, commits: map[string]cluster.Commits{}}
+	return &List{Items: items, request: request{Plans: plans, All: plans, Prefix: "g"}, commits: map[string]cluster.Commits{}}
 }
 
 func hour(h int) int64 { return time.Date(2025, 12, 1, h, 0, 0, 0, time.UTC).UnixNano() }

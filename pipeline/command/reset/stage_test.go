@@ -19,6 +19,7 @@ import (
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/broker/embedded"
 	"github.com/aggrun/aggrun/pipeline/broker/embedded/testcluster"
+	"github.com/aggrun/aggrun/pipeline/command/reset"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/commandtest"
 )
@@ -125,25 +126,25 @@ func (s *stage) startWorker(spec string) (stop func()) {
 }
 
 // find calls use with the list of a reset.
-func (s *stage) find(spec string, use func(*kafka.ResetList) error) error {
+func (s *stage) find(spec string, use func(*reset.List) error) error {
 	s.T.Helper()
 	cfg, plans := s.Load(spec, s.only...)
 	if s.change != nil {
 		s.change(&cfg)
 	}
-	return kafka.Reset(s.Context(), cfg, plans, use)
+	return reset.Run(s.Context(), cfg, plans, use)
 }
 
 // found is the list of a reset.
 type found struct {
-	*kafka.ResetList
+	*reset.List
 	s *stage
 }
 
 // list returns what a reset would do.
 func (s *stage) list(spec string) found {
 	s.T.Helper()
-	return s.mustFind(spec, func(*kafka.ResetList) error { return nil })
+	return s.mustFind(spec, func(*reset.List) error { return nil })
 }
 
 // reset is like list, and deletes the items.
@@ -152,13 +153,13 @@ func (s *stage) reset(spec string) found {
 	return s.mustFind(spec, s.deleteAll)
 }
 
-func (s *stage) deleteAll(list *kafka.ResetList) error { return list.Delete(s.Context()) }
+func (s *stage) deleteAll(list *reset.List) error { return list.Delete(s.Context()) }
 
-func (s *stage) mustFind(spec string, use func(*kafka.ResetList) error) found {
+func (s *stage) mustFind(spec string, use func(*reset.List) error) found {
 	s.T.Helper()
 	f := found{s: s}
-	s.Must(s.find(spec, func(list *kafka.ResetList) error {
-		f.ResetList = list
+	s.Must(s.find(spec, func(list *reset.List) error {
+		f.List = list
 		return use(list)
 	}))
 	return f

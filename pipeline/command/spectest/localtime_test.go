@@ -1,12 +1,8 @@
 package spectest
 
-import (
-	"testing"
-
-	"github.com/aggrun/aggrun/internal/commandapi/testapi"
-)
+import "testing"
 
 func TestLocalTime(t *testing.T) {
 	enter(t, "testdata/localtime.txtar")
-	match(t, outcomeOf(t, testapi.TestOptions{}, "local.yaml"), `^15 passed, 0 failed$`)
+	match(t, outcomeOf(t, Options{}, "local.yaml"), `^15 passed, 0 failed$`)
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/internal/commandapi/testapi"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
@@ -64,7 +63,7 @@ type result struct {
 	isArray func(name string) bool // reports whether a name can be that of a result of [:]
 }
 
-func (s *suite) run(ctx context.Context, t *test) (out testapi.TestResult) {
+func (s *suite) run(ctx context.Context, t *test) (out Result) {
 	out.Name = t.name
 	r := &run{suite: s, test: t, ctx: ctx, sent: map[offset]*record{}, losses: map[bool][]loss{}, lost: map[lossKey]bool{}, repeated: map[offset]bool{}}
 	defer func() { t.records, t.expected = nil, nil }()

@@ -1,5 +1,5 @@
-// Package spectest implements `aggrun test`, which runs the tests that a spec declares. The command calls Run through
-// pipeline/kafka. Vet only checks that the tests are well-formed.
+// Package spectest implements `aggrun test`, which runs the tests that a spec declares. Vet
+// only checks that the tests are well-formed.
 //
 //	spec.Data -> a test and its records (parse.go) -> localrun.Rig (run.go) -> failures (compare.go)
 //
@@ -16,7 +16,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/aggrun/aggrun/internal/commandapi/testapi"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/startup/localrun"
@@ -32,7 +31,7 @@ func Vet(plans []*planner.Plan, tests []spec.Data) spec.Errors {
 
 // suite has what the tests of a run share.
 type suite struct {
-	testapi.TestOptions
+	Options
 	plans    []*planner.Plan
 	registry *localrun.Registry
 	producer *producer.Producer
@@ -44,7 +43,7 @@ type suite struct {
 
 // Run runs tests in their order, and reports each. The error is spec.Errors if one is malformed.
 // It is also an error if there is none to run.
-func Run(ctx context.Context, plans []*planner.Plan, all []spec.Data, o testapi.TestOptions, report func(testapi.TestResult)) error {
+func Run(ctx context.Context, plans []*planner.Plan, all []spec.Data, o Options, report func(Result)) error {
 	tests, errs := parseAll(plans, all)
 	if len(errs) > 0 {
 		return errs.Err()
@@ -56,7 +55,7 @@ func Run(ctx context.Context, plans []*planner.Plan, all []spec.Data, o testapi.
 	if tests = slices.DeleteFunc(tests, func(t *test) bool { return o.Run != nil && !o.Run.MatchString(t.name) }); len(tests) == 0 {
 		return fmt.Errorf("no tests: --run %s does not match the name of any test, such as %q", o.Run, all[0].Name)
 	}
-	s := &suite{TestOptions: o, plans: plans, registry: localrun.NewRegistry(), defaults: map[scope]defaultTopic{}, updated: map[string]update{}, inputs: inputs}
+	s := &suite{Options: o, plans: plans, registry: localrun.NewRegistry(), defaults: map[scope]defaultTopic{}, updated: map[string]update{}, inputs: inputs}
 	s.decode = results.Cluster{Registry: s.registry.Client}.Decoder()
 	var err error
 	if s.producer, err = producer.New(s.registry, o.Schemas); err != nil {

@@ -27,7 +27,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Timing has the fields of kafka.Timing that an export uses.
+// Timing has the fields of member.Timing that an export uses.
 type Timing struct {
 	Session, Heartbeat, Rebalance, Discover, Refusal, MetadataMin time.Duration
 }

@@ -10,11 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/command/plan"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
@@ -151,7 +150,7 @@ func TestPlanNamesTheReplicasOfOffsets(t *testing.T) {
 		withoutCoordinator(w, 0)
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 		defer cancel()
-		report, err := kafka.Preview(ctx, program.Config(w, "plan"), []*planner.Plan{testkit.Parsed(t, world.SalesSums)}, nil, planapi.Options{})
+		report, err := plan.Preview(ctx, program.Config(w, "plan"), []*planner.Plan{testkit.Parsed(t, world.SalesSums)}, nil, plan.Options{})
 		if got := fmt.Sprint(report, err); ctx.Err() != nil || !strings.Contains(got, "offsets.topic.replication.factor") {
 			t.Errorf("plan says %s", got)
 		}

@@ -16,6 +16,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -143,8 +145,8 @@ func TestCompactionWhileReading(t *testing.T) {
 func (e events) backfill(hours, untilHours time.Duration) (string, error) {
 	cfg, log := program.Config(e.World, "w"), &world.Journal{}
 	cfg.Log = slog.New(slog.NewTextHandler(log, nil))
-	request := kafka.BackfillRequest{From: e.now.Add(-hours * time.Hour), To: e.now.Add(-untilHours * time.Hour), Mode: kafka.BackfillOnlyMissing}
-	_, err := kafka.Backfill(e.T.Context(), cfg, []*planner.Plan{e.plan}, request)
+	request := backfill.Request{From: e.now.Add(-hours * time.Hour), To: e.now.Add(-untilHours * time.Hour), Mode: backfill.OnlyMissing}
+	_, err := supervisor.Backfill(e.T.Context(), cfg, []*planner.Plan{e.plan}, request)
 	return log.String(), err
 }
 

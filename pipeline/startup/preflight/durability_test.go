@@ -109,7 +109,7 @@ func TestSinkOfBackfillKeepsItsResults(t *testing.T) {
 	world.InVirtualTime(t, func(t *testing.T) {
 		w := world.NewBare(t, "in")
 		putAged(w, "in", 2*lastMonth, lastMonth-time.Hour)
-		request := kafka.BackfillRequest{Mode: backfill.Elsewhere, From: time.Now().Add(-lastMonth)}
+		request := backfill.Request{Mode: backfill.Elsewhere, From: time.Now().Add(-lastMonth)}
 		program.WantBackfill(w, minuteSums("in", "sink: other, start: latest"), request, 1, 0)
 		wantRetention(w, "other", daysAndAnHour(7+30))
 		wantKept(w, "other", 1)
@@ -121,7 +121,7 @@ func TestSinkOfBackfillKeepsHistoryThatWasImportedLater(t *testing.T) {
 		w := world.NewBare(t, "in")
 		putAged(w, "in", make([]time.Duration, 100)...)
 		putAged(w, "in", lastMonth-time.Hour)
-		request := kafka.BackfillRequest{Mode: backfill.Elsewhere, From: time.Now().Add(-lastMonth), To: time.Now().Add(-world.Day)}
+		request := backfill.Request{Mode: backfill.Elsewhere, From: time.Now().Add(-lastMonth), To: time.Now().Add(-world.Day)}
 		program.WantBackfill(w, minuteSums("in", "sink: other, start: latest"), request, 1, 0)
 		wantKept(w, "other", 1)
 	})
@@ -232,7 +232,7 @@ func TestBatchesRefuseSinksThatWouldDeleteTheirResults(t *testing.T) {
 	commands := map[string]func(*world.World, string) error{
 		"run": run,
 		"backfill": func(w *world.World, text string) error {
-			_, _, err := program.Backfill(w, text, kafka.BackfillRequest{Mode: backfill.Elsewhere})
+			_, _, err := program.Backfill(w, text, backfill.Request{Mode: backfill.Elsewhere})
 			return err
 		},
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/broker/embedded"
+	"github.com/aggrun/aggrun/pipeline/command/acls"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/kafka"
@@ -17,6 +18,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -122,17 +124,17 @@ func TestCheckOfAnUnsuitableTopic(t *testing.T) {
 	}
 }
 
-// The report has what was read, and what a start would do. The permissions of PlanACLs are enough for it.
+// The report has what was read, and what a start would do. The permissions of acls.ForPlan are enough for it.
 func TestCheckWithItsPermissionsAlone(t *testing.T) {
 	const text = `pipelines: {p: {source: src-a, window: {size: 1s, grace: 1s}, operations: sum, sink: {config: {retention.ms: -1}}}}`
-	var acls []kfake.ACL
-	for _, a := range kafka.PlanACLs(kafka.Config{Group: "g"}, []*planner.Plan{testkit.Parsed(t, text)}) {
+	var granted []kfake.ACL
+	for _, a := range acls.ForPlan(kafka.Config{Group: "g"}, []*planner.Plan{testkit.Parsed(t, text)}) {
 		resource, _ := kmsg.ParseACLResourceType(a.Resource)
 		operation, _ := kmsg.ParseACLOperation(a.Operation)
-		acls = append(acls, kfake.ACL{Resource: resource, Name: a.Name, Pattern: kmsg.ACLResourcePatternTypeLiteral, Operation: operation, Allow: true})
+		granted = append(granted, kfake.ACL{Resource: resource, Name: a.Name, Pattern: kmsg.ACLResourcePatternTypeLiteral, Operation: operation, Allow: true})
 	}
 	w := world.NewGuarded(t, 1, map[string]int32{"src-a": 1}, world.AsUser("root"), kfake.EnableSASL(), kfake.EnableACLs(),
-		kfake.Superuser("PLAIN", "root", "root"), kfake.User("PLAIN", "ci", "ci", acls...))
+		kfake.Superuser("PLAIN", "root", "root"), kfake.User("PLAIN", "ci", "ci", granted...))
 	id := stream.Partition{Topic: "src-a"}
 	w.Feed(id, 150)
 	r := program.Inspect(w, text, world.AsUser("ci"))
@@ -162,7 +164,7 @@ func TestInspectNamesWhatDoesNotAnswer(t *testing.T) {
 	cfg.Registries["sink"] = gone.URL
 	gone.Close()
 	w.Fake.Close()
-	_, err := kafka.Inspect(t.Context(), cfg, []*planner.Plan{w.Plan(nil)})
+	_, err := supervisor.Inspect(t.Context(), cfg, []*planner.Plan{w.Plan(nil)})
 	if text := fmt.Sprint(err); !strings.Contains(text, "cannot reach any broker at "+cfg.Brokers[0]) || !strings.Contains(text, "the sink registry does not answer") {
 		t.Errorf("got %v", err)
 	}

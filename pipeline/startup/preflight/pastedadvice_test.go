@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/command/initspec"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
@@ -169,7 +169,7 @@ func TestInitOfAPatternAndOfAnAxis(t *testing.T) {
 		w.PutTexts("telemetry.dome", 0, at, `{"wind":3,"doors":[1,2]}`)
 	}
 	initSpec := func(topic string) (string, error) {
-		text, _, err := kafka.ProposeExport(t.Context(), program.Config(w, "init"), topic, "")
+		text, _, err := initspec.Run(t.Context(), program.Config(w, "init"), topic, "")
 		return strings.Replace(text, "    sink:\n", "    sink:\n      format: json\n", 1-strings.Count(text, "--sink-registry")), err
 	}
 	if _, err := initSpec("weather.*"); err == nil || !strings.Contains(err.Error(), "no topic matches") {

@@ -18,6 +18,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 )
 
 // The tests of this file check where the warnings of results are shown. It is midnight on 1 June.
@@ -78,7 +79,7 @@ func TestLongWindowWithAWarningFromAStartIsAProblem(t *testing.T) {
 		w.WantLog(fmt.Sprint(is[1].WindowsWithWarnings(testkit.Parsed(t, text))),
 			"start-estimated: 1d windows from 2026-06-01 to 2026-06-02 UTC, in out-1d")
 
-		log := program.MustBackfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite})
+		log := program.MustBackfill(w, text, backfill.Request{Mode: backfill.Overwrite})
 		w.WantNoLog(log, "will carry")
 		w.WantNoLog(log, string(finding.ResultsWithWarnings))
 	})

@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -97,7 +98,7 @@ func TestReloadAndWorkerAgreeOnNewSinks(t *testing.T) {
 			w := world.New(t, 1, map[string]int32{"sales": 1})
 			requireSetting(w, policy.prefix, policy.required)
 			first := testkit.Parsed(t, "pipelines: {first: {source: {topics: sales, format: json}, window: 1m, operations: sum}}")
-			reloads := make(chan kafka.Reload)
+			reloads := make(chan supervisor.Reload)
 			worker := program.Launch(w, func(c *kafka.Config) {
 				c.Registries = nil
 				c.Reloads = reloads
@@ -106,7 +107,7 @@ func TestReloadAndWorkerAgreeOnNewSinks(t *testing.T) {
 			time.Sleep(time.Second)
 
 			outcome := make(chan error, 1)
-			reloads <- kafka.Reload{Plans: []*planner.Plan{first, testkit.Parsed(t, dailySums)}, Done: func(err error) { outcome <- err }}
+			reloads <- supervisor.Reload{Plans: []*planner.Plan{first, testkit.Parsed(t, dailySums)}, Done: func(err error) { outcome <- err }}
 			if err := <-outcome; (err != nil) != policy.isRefused {
 				t.Errorf("the reload ends with %v", err)
 			}

@@ -14,6 +14,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -275,7 +276,7 @@ func TestRefusedTimestampNamesTheSetting(t *testing.T) {
 			}
 			var log strings.Builder
 			cfg := program.Config(w, "w")
-			cfg.Timing = kafka.Timing{}
+			cfg.Timing = member.Timing{}
 			cfg.Log = slog.New(slog.NewTextHandler(&log, nil))
 			ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute) // The window waits for two.
 			defer cancel()

@@ -5,11 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
+	"github.com/aggrun/aggrun/pipeline/command/plan"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
@@ -20,7 +19,7 @@ func planFinds(w *world.World, text string, code finding.Code) string {
 	w.T.Helper()
 	cfg := program.Config(w, "plan")
 	cfg.Registries = nil
-	report, err := kafka.Preview(w.T.Context(), cfg, []*planner.Plan{testkit.Parsed(w.T, text)}, nil, planapi.Options{})
+	report, err := plan.Preview(w.T.Context(), cfg, []*planner.Plan{testkit.Parsed(w.T, text)}, nil, plan.Options{})
 	if err != nil {
 		w.T.Fatal(err)
 	}

@@ -5,7 +5,7 @@
 //	s.Run(s.Spec("pipelines: {MY-p: {source: MY-in, window: 1s, operations: max, sink: MY-out}}"), nil)
 //	results := s.Records(s.Prefix + "out")
 //
-// It drives the public API of pipeline/kafka. The cluster may be a real one that other tests share, so MY- in a spec stands
+// The cluster may be a real one that other tests share, so MY- in a spec stands
 // for the prefix of the test's names. topics.go changes the cluster as producers, retention and operators do.
 package commandtest
 
@@ -25,6 +25,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/broker/embedded/testcluster"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -115,7 +116,7 @@ func (s *Stage) config() kafka.Config {
 		Log:        slog.New(slog.DiscardHandler),
 	}
 	if !s.Real { // Workers need not wait long for each other.
-		cfg.Timing = kafka.Timing{
+		cfg.Timing = member.Timing{
 			Heartbeat: 200 * time.Millisecond, Discover: time.Second, MetadataMin: 50 * time.Millisecond, Schema: 100 * time.Millisecond,
 		}
 	}

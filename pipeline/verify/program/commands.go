@@ -8,14 +8,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/command/audit"
+	"github.com/aggrun/aggrun/pipeline/command/plan"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -23,19 +25,19 @@ import (
 // This file runs the commands other than a worker: backfill, audit and plan.
 
 // Audit returns the summary of an audit, and a text with its log and the reasons of its verdicts.
-func Audit(w *world.World, text string, from, to time.Time) (*auditapi.Summary, string) {
+func Audit(w *world.World, text string, from, to time.Time) (*audit.Summary, string) {
 	w.T.Helper()
 	var log bytes.Buffer
 	cfg := Config(w, "")
 	cfg.Registries = nil
 	cfg.Log = slog.New(slog.NewTextHandler(&log, nil))
-	summary, err := kafka.Audit(w.T.Context(), cfg, []*planner.Plan{testkit.Parsed(w.T, text)}, auditapi.Options{
+	summary, err := audit.Run(w.T.Context(), cfg, []*planner.Plan{testkit.Parsed(w.T, text)}, audit.Options{
 		From:     from,
 		To:       to,
 		Selects:  func(spec.Window) bool { return true },
 		Allows:   func(string, string) bool { return false },
 		Progress: func(string, string, int64, int64) {},
-		Report: func(r *auditapi.Result) error {
+		Report: func(r *audit.Result) error {
 			log.WriteString(r.Reason + "\n")
 			return nil
 		},
@@ -47,7 +49,7 @@ func Audit(w *world.World, text string, from, to time.Time) (*auditapi.Summary, 
 }
 
 // MustBackfill runs a backfill that has to succeed, and returns its log.
-func MustBackfill(w *world.World, text string, request kafka.BackfillRequest, flags ...func(*kafka.Config)) string {
+func MustBackfill(w *world.World, text string, request backfill.Request, flags ...func(*kafka.Config)) string {
 	w.T.Helper()
 	_, log, err := Backfill(w, text, request, flags...)
 	if err != nil {
@@ -63,7 +65,7 @@ func Inspect(w *world.World, text string, options ...kgo.Opt) preflight.Report {
 	defer cancel()
 	cfg, plans := Config(w, "plan"), []*planner.Plan{testkit.Parsed(w.T, text)}
 	cfg.Options = append(cfg.Options, options...)
-	in, err := kafka.Inspect(ctx, cfg, plans)
+	in, err := supervisor.Inspect(ctx, cfg, plans)
 	if err != nil {
 		w.T.Fatal(err)
 	}
@@ -78,7 +80,7 @@ func Inspect(w *world.World, text string, options ...kgo.Opt) preflight.Report {
 // Planned returns the severities and messages of a plan's findings with one code.
 func Planned(w *world.World, text string, code finding.Code) string {
 	w.T.Helper()
-	report, err := kafka.Preview(w.T.Context(), Config(w, "plan"), []*planner.Plan{testkit.Parsed(w.T, text)}, nil, planapi.Options{})
+	report, err := plan.Preview(w.T.Context(), Config(w, "plan"), []*planner.Plan{testkit.Parsed(w.T, text)}, nil, plan.Options{})
 	if err != nil {
 		w.T.Fatal(err)
 	}
@@ -92,7 +94,7 @@ func Planned(w *world.World, text string, code finding.Code) string {
 }
 
 // Backfill runs a backfill of a spec up to now, and returns its first report and its log.
-func Backfill(w *world.World, text string, request kafka.BackfillRequest, flags ...func(*kafka.Config)) (kafka.BackfillReport, string, error) {
+func Backfill(w *world.World, text string, request backfill.Request, flags ...func(*kafka.Config)) (backfill.Report, string, error) {
 	w.T.Helper()
 	time.Sleep(3 * time.Minute) // Then the windows that have just ended are past their grace period.
 	var log bytes.Buffer
@@ -105,15 +107,15 @@ func Backfill(w *world.World, text string, request kafka.BackfillRequest, flags 
 	if request.To.IsZero() {
 		request.To = time.Now()
 	}
-	reports, err := kafka.Backfill(w.T.Context(), cfg, []*planner.Plan{testkit.Parsed(w.T, text)}, request)
+	reports, err := supervisor.Backfill(w.T.Context(), cfg, []*planner.Plan{testkit.Parsed(w.T, text)}, request)
 	if len(reports) == 0 {
-		return kafka.BackfillReport{}, log.String(), err
+		return backfill.Report{}, log.String(), err
 	}
 	return reports[0], log.String(), err
 }
 
 // WantBackfill runs a backfill, compares how many results it has written and withdrawn, and returns its log.
-func WantBackfill(w *world.World, text string, request kafka.BackfillRequest, written, withdrawn int64, flags ...func(*kafka.Config)) string {
+func WantBackfill(w *world.World, text string, request backfill.Request, written, withdrawn int64, flags ...func(*kafka.Config)) string {
 	w.T.Helper()
 	report, log, err := Backfill(w, text, request, flags...)
 	if err != nil || report.Written != written || report.Withdrawn != withdrawn {

@@ -1,4 +1,4 @@
-// Package program runs aggrun in a world, through the public functions of pipeline/kafka. Only external test packages,
+// Package program runs aggrun in a world, through the functions that the commands call. Only external test packages,
 // such as backfill_test, can import it, because it depends on nearly the whole program.
 //
 // Most functions take a spec as YAML text, and flags, which are functions that change the kafka.Config. Each test ends
@@ -14,6 +14,8 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
+	"github.com/aggrun/aggrun/pipeline/worker/monitor"
 )
 
 // This file configures a process for a world, and has the changes of that configuration that many tests make.
@@ -31,7 +33,7 @@ func WithRegistry(w *world.World) func(*kafka.Config) {
 
 // checkAccounts compares the offsets that are accounted for with how far commits moved.
 // Each test of a run ends with it (Config).
-func checkAccounts(t *testing.T, m *kafka.Monitor) {
+func checkAccounts(t *testing.T, m *monitor.Monitor) {
 	t.Helper()
 	for _, p := range m.Pipelines() {
 		for id, moved := range p.Offsets {
@@ -59,7 +61,7 @@ func Config(w *world.World, instance string) kafka.Config {
 		Monitor: monitor, Options: world.NetworkOf(w.T).ClientOptions(),
 		Brokers: w.Fake.ListenAddrs(), Registries: map[string]string{"source": w.Source, "sink": w.Sink},
 		Group: "g", Instance: instance, Log: slog.New(slog.NewTextHandler(out, nil)).With("worker", instance),
-		Timing: kafka.Timing{
+		Timing: member.Timing{
 			Session: 1500 * time.Millisecond, Heartbeat: 100 * time.Millisecond, Rebalance: 1500 * time.Millisecond,
 			Transaction: 2 * time.Second, Discover: 300 * time.Millisecond, MetadataMin: 20 * time.Millisecond, Schema: 100 * time.Millisecond,
 		},

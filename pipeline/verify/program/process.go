@@ -12,6 +12,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
+	"github.com/aggrun/aggrun/pipeline/worker/monitor"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -20,7 +22,7 @@ import (
 // LaunchSpec starts a live worker with the timeouts that users have.
 func LaunchSpec(w *world.World, text string, options ...kgo.Opt) *Process {
 	return Launch(w, func(c *kafka.Config) {
-		c.Timing = kafka.Timing{}
+		c.Timing = member.Timing{}
 		c.Registries = nil
 		c.Options = append(c.Options, options...)
 	}, testkit.Parsed(w.T, text))
@@ -67,7 +69,7 @@ func Start(w *world.World, plan *planner.Plan, options ...kgo.Opt) (log *world.J
 
 // Process is a Run in the background.
 type Process struct {
-	*kafka.Monitor
+	*monitor.Monitor
 	Log    world.Journal
 	Cancel context.CancelFunc
 	Done   chan error
@@ -127,7 +129,7 @@ func Conclude(w *world.World, p *Process) {
 func RunsLive(w *world.World, plans []*planner.Plan) (stop func()) {
 	ctx, cancel := context.WithCancel(w.T.Context())
 	cfg, done := Config(w, "w"), make(chan error)
-	cfg.Timing, w.Monitor = kafka.Timing{}, cfg.Monitor // with short ones, an hour would take many steps
+	cfg.Timing, w.Monitor = member.Timing{}, cfg.Monitor // with short ones, an hour would take many steps
 	go func() { _, err := kafka.Run(ctx, cfg, plans); done <- err }()
 	return func() {
 		if cancel(); <-done != nil && ctx.Err() == nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 // This file runs a pipeline to the end of its topics. Late records do not count as a failure here.
@@ -94,7 +95,7 @@ func RunLogged(w *world.World, text string) (string, error) {
 }
 
 // UntilEnd runs a worker to the end of the topics.
-func UntilEnd(w *world.World, change func(*kafka.Config)) (kafka.Report, error) {
+func UntilEnd(w *world.World, change func(*kafka.Config)) (supervisor.Report, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), world.Patient)
 	defer cancel()
 	cfg := Config(w, "w")

@@ -38,7 +38,7 @@ type World struct {
 	Source, Sink string
 	Client       *kgo.Client
 	Root         []kgo.Opt                                  // the login of the test itself
-	Monitor      interface{ Pipelines() []status.Pipeline } // the kafka.Monitor of the worker that was started last
+	Monitor      interface{ Pipelines() []status.Pipeline } // the monitor of the worker that was started last
 	Rand         *rand.Rand
 	IDs          map[string]int32
 	Widths       map[string]int             // values in a record, by topic

@@ -7,11 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/command/reset"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
@@ -31,13 +32,13 @@ func TestBackfillKeepsResultsFromBeforeAMirror(t *testing.T) {
 			w.PutEvery("t1", start.Add(size*3/2), size/6, 9)
 			w.PutOne("t1", start.Add(size*5/2))
 
-			log := program.MustBackfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite})
+			log := program.MustBackfill(w, text, backfill.Request{Mode: backfill.Overwrite})
 			w.WantCounts("out", 6, 6, 7)
 			w.WantCounts("out-updates", 6, 6, 7)
 			w.WantLog(log, "t1", "recreated or mirrored", "--complete-from earliest")
 			w.WantNoLog(log, "remove them")
 
-			_, _, err := program.Backfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, To: start.Add(2 * size)})
+			_, _, err := program.Backfill(w, text, backfill.Request{Mode: backfill.Overwrite, To: start.Add(2 * size)})
 			if err == nil || !strings.Contains(err.Error(), "recreated or mirrored") {
 				t.Errorf("a backfill of the cut windows alone: %v", err)
 			}
@@ -57,10 +58,10 @@ func TestBackfillLeavesOutTheMonthOfARecreatedTopic(t *testing.T) {
 		w.PutEvery("t1", world.April.Add(15*world.Day), world.Day, 15+31)
 		program.MustRun(w, daysAndMonths, resumeFromSink)
 
-		w.WantLog(program.MustBackfill(w, daysAndMonths, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing}), "recreated or mirrored")
+		w.WantLog(program.MustBackfill(w, daysAndMonths, backfill.Request{Mode: backfill.OnlyMissing}), "recreated or mirrored")
 		w.WantCounts("out-1mo", 31)
 
-		log := program.MustBackfill(w, daysAndMonths, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing}, completeFrom(time.Time{}))
+		log := program.MustBackfill(w, daysAndMonths, backfill.Request{Mode: backfill.OnlyMissing}, completeFrom(time.Time{}))
 		w.WantNoLog(log, "recreated or mirrored")
 		w.WantCounts("out-1mo", 15, 31)
 	})
@@ -92,7 +93,7 @@ func TestUnsetClocksDoNotHideARecreatedTopic(t *testing.T) {
 			w.PutEvery("t1", world.April.AddDate(0, 0, days), world.Day, 2)
 			w.PutOne("t1", time.Unix(int64(days), 0))
 		}
-		program.MustBackfill(w, daysAndMonths, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, From: world.April.Truncate(world.Day)})
+		program.MustBackfill(w, daysAndMonths, backfill.Request{Mode: backfill.Overwrite, From: world.April.Truncate(world.Day)})
 		w.WantCounts("out-1mo", 30, 31)
 	})
 }
@@ -109,7 +110,7 @@ func TestBackfillWarnsOfADeniedSinkOfAnotherSize(t *testing.T) {
 			w.PutOne("t1", world.April.Add(2*world.Day))
 			w.Deny("out-1mo", operation)
 
-			_, log, err := program.Backfill(w, daysAndMonths, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite}, program.AsWorker)
+			_, log, err := program.Backfill(w, daysAndMonths, backfill.Request{Mode: backfill.Overwrite}, program.AsWorker)
 			if err == nil || !strings.Contains(err.Error(), "permission") {
 				t.Errorf("the backfill of the months returns %v", err)
 			}
@@ -118,7 +119,7 @@ func TestBackfillWarnsOfADeniedSinkOfAnotherSize(t *testing.T) {
 
 			// The sinks prove nothing about a truncated log, so they are not read.
 			w.DeleteBefore("t1", 1)
-			_, log, _ = program.Backfill(w, daysAndMonths, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite}, program.AsWorker)
+			_, log, _ = program.Backfill(w, daysAndMonths, backfill.Request{Mode: backfill.Overwrite}, program.AsWorker)
 			w.WantNoLog(log, mayBeRecreated)
 		}))
 	}
@@ -135,12 +136,12 @@ func TestBackfillNeedsTheSinksOfShorterWindows(t *testing.T) {
 		w.PutOne("t1", world.April.Add(60*world.Day))
 		w.Deny("out-1d", kadm.OpAll)
 
-		_, _, err := program.Backfill(w, daysAndMonths, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite}, program.AsWorker)
+		_, _, err := program.Backfill(w, daysAndMonths, backfill.Request{Mode: backfill.Overwrite}, program.AsWorker)
 		w.WantLog(fmt.Sprint(err), mayBeRecreated, "out-1d", "Describe and Read")
 		w.WantCounts("out-1mo", 30, 31)
 
 		// aggrun believes the user, so now only the backfill of the days fails.
-		_, _, err = program.Backfill(w, daysAndMonths, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite}, program.AsWorker, completeFrom(time.Time{}))
+		_, _, err = program.Backfill(w, daysAndMonths, backfill.Request{Mode: backfill.Overwrite}, program.AsWorker, completeFrom(time.Time{}))
 		w.WantNoLog(fmt.Sprint(err), mayBeRecreated)
 		w.WantCounts("out-1mo", 15, 32)
 	})
@@ -156,7 +157,7 @@ func TestBackfillKeepsAndNamesWhatTheSameSpecHasCounted(t *testing.T) {
 		},
 		"backfill": func(w *world.World) { // Only a result that it replaces says which spec has counted it.
 			program.MustBackfill(w, strings.Replace(text, "operations: sum", "operations: max", 1), overwriting)
-			program.MustBackfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite})
+			program.MustBackfill(w, text, backfill.Request{Mode: backfill.Overwrite})
 		},
 	} {
 		t.Run(name, world.Virtually(func(t *testing.T) {
@@ -168,7 +169,7 @@ func TestBackfillKeepsAndNamesWhatTheSameSpecHasCounted(t *testing.T) {
 			versions := len(w.InOrder("out-updates"))
 			deleteTopic(w, "t2")
 
-			log := program.MustBackfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite})
+			log := program.MustBackfill(w, text, backfill.Request{Mode: backfill.Overwrite})
 			w.WantLog(log, "of the same spec has counted more records", "from=2026-04-01T00:00:00Z")
 			w.WantCounts("out", 12)
 			if got := len(w.InOrder("out-updates")); got != versions {
@@ -202,7 +203,7 @@ func TestPartitionThatBeginsLaterIsNotTakenForRecreated(t *testing.T) {
 		w.WantCounts("out-1mo", 3, 1)
 
 		w.PutTexts("t1", 1, world.April.Add(2*world.Day), `{"id":"c","x":1}`)
-		program.MustBackfill(w, both, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing})
+		program.MustBackfill(w, both, backfill.Request{Mode: backfill.OnlyMissing})
 		w.WantCounts("out-1d", 1, 1, 1, 1, 1)
 		w.WantCounts("out-1mo", 3, 1, 1)
 	})
@@ -216,8 +217,8 @@ func TestBackfilledHistoryIsNoSignOfARecreatedTopic(t *testing.T) {
 		program.MustRun(w, daysAndMonths)
 		w.KeepForEver("out-1d", "out-1mo")
 		w.PutEvery("t1", world.April, world.Day, 30)
-		program.MustBackfill(w, daysAndMonths, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing, To: world.April.Add(10 * world.Day)})
-		w.WantNoLog(program.MustBackfill(w, daysAndMonths, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing}), "recreated")
+		program.MustBackfill(w, daysAndMonths, backfill.Request{Mode: backfill.OnlyMissing, To: world.April.Add(10 * world.Day)})
+		w.WantNoLog(program.MustBackfill(w, daysAndMonths, backfill.Request{Mode: backfill.OnlyMissing}), "recreated")
 		w.WantCounts("out-1mo", 30, 100)
 	})
 }
@@ -235,7 +236,7 @@ func TestOnlyMissingCountsNoRecordTwice(t *testing.T) {
 			w.PutOne("t1", start.Add(-world.Day))
 			loseOffsets(w)
 
-			log := program.MustBackfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing})
+			log := program.MustBackfill(w, text, backfill.Request{Mode: backfill.OnlyMissing})
 			w.WantCounts("hours", 1, 11, 11, 11)
 			w.WantCounts("hours-updates", 1, 11, 11, 11)
 			w.WantLog(log, "twice", "--overwrite")
@@ -244,7 +245,7 @@ func TestOnlyMissingCountsNoRecordTwice(t *testing.T) {
 	t.Run("a range within an earlier window", world.Virtually(func(t *testing.T) {
 		w, start := threeHours(t)
 		text := strings.Replace(revisedHours, "window: 1h", "window: 10m", 1)
-		program.MustBackfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing, From: start.Add(39 * time.Minute), To: start.Add(51 * time.Minute)})
+		program.MustBackfill(w, text, backfill.Request{Mode: backfill.OnlyMissing, From: start.Add(39 * time.Minute), To: start.Add(51 * time.Minute)})
 		w.WantCounts("hours", 11, 11, 11)
 	}))
 	t.Run("one topic has gone and another has come", world.Virtually(func(t *testing.T) {
@@ -256,13 +257,13 @@ func TestOnlyMissingCountsNoRecordTwice(t *testing.T) {
 		deleteTopic(w, "t2")
 		w.Create("t3", nil)
 		w.PutEvery("t3", world.April, 0, 3)
-		program.MustBackfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing})
+		program.MustBackfill(w, text, backfill.Request{Mode: backfill.OnlyMissing})
 		w.WantCounts("hours", 1, 2, 3)
 	}))
 	t.Run("a group that is really missing", world.Virtually(func(t *testing.T) {
 		w, start := threeHours(t)
 		w.PutTexts("t1", 0, start, `{"id":"b","x":1}`)
-		w.WantNoLog(program.MustBackfill(w, revisedHours, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing}), "twice")
+		w.WantNoLog(program.MustBackfill(w, revisedHours, backfill.Request{Mode: backfill.OnlyMissing}), "twice")
 		w.WantCounts("hours", 11, 1, 11, 11)
 	}))
 }
@@ -278,7 +279,7 @@ func TestBackfillCountsALoweredRevision(t *testing.T) {
 
 		text := strings.Replace(revisedHours, "operations: sum", "operations: [sum, max]", 1)
 		w.WantLog(program.MustBackfill(w, text, overwriting), "found fewer records for 1 window")
-		report, _, err := program.Backfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite}, completeFrom(start))
+		report, _, err := program.Backfill(w, text, backfill.Request{Mode: backfill.Overwrite}, completeFrom(start))
 		if err != nil || report.Fewer != 1 {
 			t.Errorf("%v, %+v; want one result with fewer records", err, report)
 		}
@@ -295,8 +296,8 @@ func TestShortScanKeepsTheResultOfAFullOne(t *testing.T) {
 			w.PutTexts("t1", 0, world.April.Add(3*world.Day), `{"x":100}`)
 			program.MustRun(w, text)
 			w.PutTexts("t1", 0, world.April.Add(2*time.Hour), `{"x":50}`)
-			program.MustBackfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite})
-			program.MustBackfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, To: world.April.Add(world.Day), Lateness: time.Hour})
+			program.MustBackfill(w, text, backfill.Request{Mode: backfill.Overwrite})
+			program.MustBackfill(w, text, backfill.Request{Mode: backfill.Overwrite, To: world.April.Add(world.Day), Lateness: time.Hour})
 			w.WantCounts("out", 3, 1)
 		}))
 	}
@@ -337,7 +338,7 @@ func resetWarnings(w *world.World, text string) (warnings []string) {
 	w.T.Helper()
 	cfg := program.Config(w, "")
 	cfg.Registries = nil
-	err := kafka.Reset(w.T.Context(), cfg, []*planner.Plan{testkit.Parsed(w.T, text)}, func(l *kafka.ResetList) error {
+	err := reset.Run(w.T.Context(), cfg, []*planner.Plan{testkit.Parsed(w.T, text)}, func(l *reset.List) error {
 		warnings = l.Warnings()
 		return nil
 	})
@@ -364,7 +365,7 @@ func TestQuietEmptiedTopicDoesNotBlockRepairs(t *testing.T) {
 		program.MustRun(w, hours)
 
 		w.PutOne("t1", from)
-		program.MustBackfill(w, hours, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, From: from})
+		program.MustBackfill(w, hours, backfill.Request{Mode: backfill.Overwrite, From: from})
 		w.WantCounts("out-1h", 1, 2, 1, 1)
 		program.MustRun(w, strings.Replace(hours, "window:", "rollups: 1d, window:", 1))
 		w.WantCounts("out-1d", 4)

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 )
 
 func TestDryRunHistory(t *testing.T) {
@@ -28,7 +28,7 @@ func TestDryRunHistory(t *testing.T) {
 		w.want("ResultTopics", run.ResultTopics(), "[]")
 
 		for text, want := range map[string]bool{hourlySums(): true, changed: false} {
-			program.MustBackfill(w.World, text, kafka.BackfillRequest{From: atHour(0), To: atHour(1), Mode: kafka.BackfillOverwrite})
+			program.MustBackfill(w.World, text, backfill.Request{From: atHour(0), To: atHour(1), Mode: backfill.Overwrite})
 			stored := w.InOrder("out")
 			w.want("with a record of a backfill", run.MayHaveChanged(storedResult("a", 0, 1), stored[len(stored)-1]), want)
 		}
@@ -97,7 +97,7 @@ func TestDryRunHistory(t *testing.T) {
 		w.want("HasWorkLeft", run.HasWorkLeft(), false)
 
 		w.put(0, "a", 1.6)
-		program.MustBackfill(w.World, first, kafka.BackfillRequest{From: atHour(1), To: atHour(2), Mode: kafka.BackfillOverwrite})
+		program.MustBackfill(w.World, first, backfill.Request{From: atHour(1), To: atHour(2), Mode: backfill.Overwrite})
 		run = w.dry(second, 0, 4)
 		w.want("RewrittenInputs", slices.Compact(run.RewrittenInputs("out")), []int64{hourNanos(1.5)}) // A result counts at the middle of its window.
 		w.want("HasWorkLeft", run.HasWorkLeft(), true)

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 )
@@ -35,7 +34,7 @@ func TestDryRunSaysWhyAResultIsKept(t *testing.T) {
 		w.runLive(hourlySums())
 		run := w.locate(hourlySums(), hoursBetween(0, 1))
 		w.put(0, "a", 0.6)
-		program.MustBackfill(w.World, hourlySums(), kafka.BackfillRequest{From: atHour(0), To: atHour(1), Mode: kafka.BackfillOverwrite})
+		program.MustBackfill(w.World, hourlySums(), backfill.Request{From: atHour(0), To: atHour(1), Mode: backfill.Overwrite})
 		w.WantLog(run.compute().whyKept["a 0-1 n=1"], "has counted more records")
 	})
 	dryCase(t, "the source may have lost records", 1, func(w dryWorld) {

@@ -14,6 +14,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -25,7 +26,7 @@ func dated(at time.Time, x string) string {
 }
 
 func TestOnlyTheWindowsOfABadRecordCarryItsWarning(t *testing.T) {
-	overwrite := kafka.BackfillRequest{Mode: kafka.BackfillOverwrite}
+	overwrite := backfill.Request{Mode: backfill.Overwrite}
 	// The records are imported long after their event times, so their timestamps say nothing.
 	imported := func(t *testing.T, texts ...string) *world.World {
 		w := world.New(t, 1, map[string]int32{"t1": 1})
@@ -139,13 +140,13 @@ func TestBackfillKeepsAWorseWindowAsAWhole(t *testing.T) {
 		w.DeleteBefore("t1", 1)
 
 		moved := fmt.Sprintf(world.WarnedDays, ", derive: {id: new}", ", group_by: id")
-		log := program.MustBackfill(w, moved, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite})
+		log := program.MustBackfill(w, moved, backfill.Request{Mode: backfill.Overwrite})
 		w.WantLog(log, "fewer records for 1 window between 2026-04-03T00:00:00Z and 2026-04-04T00:00:00Z")
 		w.WantWarnings("out", "1 a: 1", "2 a: 1", "2 b: 1 start-estimated", "3 a: 2", "4 a: 1", "4 b: 1 start-estimated")
 
 		// The leftovers of the group a do not count towards the totals that the next backfill compares.
 		w.PutTexts("t1", 0, world.OnApril(4, 7), `{"old":"a","new":"c","x":1}`)
-		program.MustBackfill(w, moved, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite}, completeFrom(world.OnApril(4, 0)))
+		program.MustBackfill(w, moved, backfill.Request{Mode: backfill.Overwrite}, completeFrom(world.OnApril(4, 0)))
 		w.WantWarnings("out", "1 a: 1", "2 a: 1", "2 b: 1 start-estimated", "3 a: 2", "4 a: 1", "4 b: 1", "4 c: 1")
 	})
 }
@@ -163,11 +164,11 @@ func TestBackfillKeepsAWindowThatOnlyALossCanHaveLowered(t *testing.T) {
 		text := fmt.Sprintf(world.WarnedDays, "", "")
 		program.MustRun(w, text)
 		w.DeleteBefore("t1", 1)
-		program.MustBackfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite})
+		program.MustBackfill(w, text, backfill.Request{Mode: backfill.Overwrite})
 		w.WantWarnings("out", "1: 1000", "2: 2", "3: 3", "4: 2")
 
 		// Another filter explains lower counts.
-		program.MustBackfill(w, fmt.Sprintf(world.WarnedDays, ", where: x == 1", ""), kafka.BackfillRequest{From: world.OnApril(3, 0), Mode: kafka.BackfillOverwrite})
+		program.MustBackfill(w, fmt.Sprintf(world.WarnedDays, ", where: x == 1", ""), backfill.Request{From: world.OnApril(3, 0), Mode: backfill.Overwrite})
 		w.WantWarnings("out", "1: 1000", "2: 2", "3: 1", "4: 1")
 	})
 }
@@ -192,7 +193,7 @@ func TestRepairsClearWarnings(t *testing.T) {
 
 		write("tea,2\nmilk,0\n") // The values stay the same, so only the warning tells the versions apart.
 		reloaded := text + "\n"  // The tests load each text only once, together with its tables.
-		program.MustBackfill(w, reloaded, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite})
+		program.MustBackfill(w, reloaded, backfill.Request{Mode: backfill.Overwrite})
 		w.WantWarnings("out", "1: 2", "2: 1")
 		w.WantWarnings("out-updates", "1: 2", "2: 1")
 		if written := len(w.InOrder("out-updates")); written != 3 {
@@ -201,7 +202,7 @@ func TestRepairsClearWarnings(t *testing.T) {
 
 		expected := strings.Replace(text, "list.price", "(list.price ?? 0)", 1)
 		write("tea,2\n")
-		program.MustBackfill(w, expected, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite})
+		program.MustBackfill(w, expected, backfill.Request{Mode: backfill.Overwrite})
 		w.WantWarnings("out", "1: 2", "2: 1")
 	})
 }

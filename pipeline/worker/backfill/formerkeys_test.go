@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 )
 
 // A result without groups has the name of its topic or the id of its pipeline as its key. A pipeline cannot withdraw what
@@ -19,7 +19,7 @@ func TestBackfillReplacesResultsOfAFormerID(t *testing.T) {
 			}
 			w.put(0, "a", 0.5, 1.5)
 			w.runLive(strings.Replace(into("out-t1"), "  p:", "  former:", 1))
-			report, _, err := program.Backfill(w.World, into(sink), kafka.BackfillRequest{From: atHour(0), To: atHour(2), Mode: kafka.BackfillOverwrite})
+			report, _, err := program.Backfill(w.World, into(sink), backfill.Request{From: atHour(0), To: atHour(2), Mode: backfill.Overwrite})
 			w.want("written, replaced and the error", fmt.Sprint(report.Written, report.Replaced, err), "2 1 <nil>")
 		})
 	}

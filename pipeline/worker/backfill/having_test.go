@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -90,7 +91,7 @@ func TestNewRollupHasTheRecordsOfResultsThatWereLeftOut(t *testing.T) {
 }
 
 func TestBackfillUnderHavingAndTop(t *testing.T) {
-	onlyMissing := kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing}
+	onlyMissing := backfill.Request{Mode: backfill.OnlyMissing}
 	lateRecords := func(t *testing.T, text string) *world.World {
 		w := world.New(t, 1, map[string]int32{"t1": 1})
 		putIDs(w, 0, "aaaaabbc")
@@ -108,7 +109,7 @@ func TestBackfillUnderHavingAndTop(t *testing.T) {
 		w.WantCounts("out", 5, 2, 3, 4)
 
 		stricter := daysWith("having: v > 100")
-		w.WantLog(wantRemovals(w, stricter, kafka.BackfillRequest{}, 4), "would now leave out")
+		w.WantLog(wantRemovals(w, stricter, backfill.Request{}, 4), "would now leave out")
 		report, _, _ := program.Backfill(w, stricter, onlyMissing)
 		w.WantLog(report.LeftOut, "passes having")
 	}))
@@ -117,7 +118,7 @@ func TestBackfillUnderHavingAndTop(t *testing.T) {
 		w := lateRecords(t, text)
 		w.WantLog(program.MustBackfill(w, text, onlyMissing), "these windows already have results")
 		w.WantCounts("out", 5, 2, 4)
-		wantRemovals(w, text, kafka.BackfillRequest{}, 1)
+		wantRemovals(w, text, backfill.Request{}, 1)
 		w.WantCounts("out", 5, 2, 3, 4)
 	}))
 	t.Run("the winner has lost its earlier sample", world.Virtually(func(t *testing.T) {
@@ -131,7 +132,7 @@ func TestBackfillUnderHavingAndTop(t *testing.T) {
 		program.MustRun(w, text)
 		before := len(w.Table("out"))
 		w.DeleteBefore("t1", 1)
-		w.WantLog(wantRemovals(w, text, kafka.BackfillRequest{}, 0), "may be right")
+		w.WantLog(wantRemovals(w, text, backfill.Request{}, 0), "may be right")
 		if after := len(w.Table("out")); after != before {
 			t.Errorf("the backfill has added %d winners", after-before)
 		}
@@ -217,7 +218,7 @@ func TestOverwriteAddsNoWinnerToTheFirstWindowOfATruncatedLog(t *testing.T) {
 		program.MustRun(w, text)
 		before := len(w.Table("out"))
 		w.DeleteBefore("t1", 3)
-		log := wantRemovals(w, text, kafka.BackfillRequest{}, 0)
+		log := wantRemovals(w, text, backfill.Request{}, 0)
 		if after := len(w.Table("out")); after != before {
 			t.Errorf("the backfill has added %d winners", after-before)
 		}
@@ -233,6 +234,6 @@ func TestOnlyMissingExplainsAConflictUnderHaving(t *testing.T) {
 		putIDs(w, 0, "a")
 		program.MustRun(w, text)
 		putIDs(w, 0, "ab")
-		w.WantLog(program.MustBackfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing}), "no longer pass having")
+		w.WantLog(program.MustBackfill(w, text, backfill.Request{Mode: backfill.OnlyMissing}), "no longer pass having")
 	})
 }

@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/command/audit"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -128,7 +128,7 @@ func TestBothResultsOfAMovedKeyStand(t *testing.T) {
 	}, 10)
 	f("one is missing", func(w *world.World) {
 		program.MustBackfill(w, where("x > 1"), overwriting)
-		program.WantBackfill(w, sharded, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing}, 1, 0)
+		program.WantBackfill(w, sharded, backfill.Request{Mode: backfill.OnlyMissing}, 1, 0)
 	}, 1, 10)
 
 	whole := world.Grouped("$key", "1h", ", updates: {every: 1m}")
@@ -138,7 +138,7 @@ func TestBothResultsOfAMovedKeyStand(t *testing.T) {
 	}, 1, 10)
 	f("a result of the whole topic leaves nothing missing", func(w *world.World) {
 		program.MustBackfill(w, whole, overwriting)
-		program.WantBackfill(w, sharded, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing}, 0, 0)
+		program.WantBackfill(w, sharded, backfill.Request{Mode: backfill.OnlyMissing}, 0, 0)
 	}, 11)
 	f("a result of the whole topic replaces them", func(w *world.World) {
 		program.MustBackfill(w, sharded, overwriting)
@@ -183,7 +183,7 @@ func TestFormerResultIsReplacedByAllShardsOrNone(t *testing.T) {
 			putKeyed(w, 1, world.OnApril(1, 2), 10)
 			program.MustBackfill(w, whole, overwriting)
 			w.DeleteBefore("t1", firstOffset)
-			log := program.MustBackfill(w, sharded, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, From: world.OnApril(1, 2), To: world.OnApril(1, 3)})
+			log := program.MustBackfill(w, sharded, backfill.Request{Mode: backfill.Overwrite, From: world.OnApril(1, 2), To: world.OnApril(1, 3)})
 			w.WantLog(log, "--complete-from")
 			for _, topic := range []string{"out", "out-updates"} {
 				if last := standing(w, topic)["a 2-3"]; cluster.CountOf(last) != 2 {
@@ -229,7 +229,7 @@ func TestCountsOfFormerResults(t *testing.T) {
 		putKeyed(w, 0, world.OnApril(1, 5), 10)
 		program.MustBackfill(w, whole, overwriting)
 		program.MustBackfill(w, strings.Replace(sharded, "json", "json, where: x < 2", 1), overwriting)
-		program.WantBackfill(w, sharded, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing}, 1, 0)
+		program.WantBackfill(w, sharded, backfill.Request{Mode: backfill.OnlyMissing}, 1, 0)
 	}, 1, 10)
 }
 
@@ -262,7 +262,7 @@ func playShardHistory(t *testing.T, rng *rand.Rand) {
 	}
 	// The audit needs offsets which say that the first hour is closed.
 	program.MustRun(w, `pipelines: {p: {source: {topics: [t1, t2], format: json}, window: 1h, aggregates: {v: "sum(x)"}, sink: {topic: other}}}`)
-	firstHour := kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, Withdraw: true, To: world.OnApril(1, 1)}
+	firstHour := backfill.Request{Mode: backfill.Overwrite, Withdraw: true, To: world.OnApril(1, 1)}
 	more := []string{"", ", updates: {every: 1m}"}[rng.IntN(2)]
 	topic := "t1"
 	var kept []float64
@@ -304,7 +304,7 @@ func playShardHistory(t *testing.T, rng *rand.Rand) {
 func wantAudited(w *world.World, text string, equal int) {
 	w.T.Helper()
 	summary, _ := program.Audit(w, text, world.OnApril(1, 0), world.OnApril(1, 1))
-	if got := *summary.Sizes[0].Sinks[0]; got != (auditapi.Sink{Sink: "out", Equal: int64(equal)}) {
+	if got := *summary.Sizes[0].Sinks[0]; got != (audit.Sink{Sink: "out", Equal: int64(equal)}) {
 		w.T.Errorf("the audit has counted %+v, want %d equal results", got, equal)
 	}
 }

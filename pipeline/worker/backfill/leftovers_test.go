@@ -9,6 +9,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 )
 
 // The tests of this file check for which existing results backfill --overwrite advises that they be removed.
@@ -41,9 +42,9 @@ var removalAdvice = regexp.MustCompile(`remove them from downstream systems your
 
 // wantRemovals runs a backfill with --overwrite, and checks how many results it advises to remove. It returns
 // the log.
-func wantRemovals(w *world.World, text string, request kafka.BackfillRequest, want int, options ...func(*kafka.Config)) string {
+func wantRemovals(w *world.World, text string, request backfill.Request, want int, options ...func(*kafka.Config)) string {
 	w.T.Helper()
-	request.Mode = kafka.BackfillOverwrite
+	request.Mode = backfill.Overwrite
 	_, log, err := program.Backfill(w, text, request, options...)
 	if err != nil {
 		w.T.Fatal(err)
@@ -65,27 +66,27 @@ func TestBackfillAdvisesRemovingOnlyWhatItRecomputed(t *testing.T) {
 		text := fmt.Sprintf(perPartition, "x > 0", "1d", "sum(x)", "")
 		program.MustRun(w, text)
 		w.DeleteBefore("t1", 3)
-		wantRemovals(w, text, kafka.BackfillRequest{}, 0)
+		wantRemovals(w, text, backfill.Request{}, 0)
 
 		// The new where leaves out the second and the sixth day. Only partition 1 still has records of the second.
 		// Partition 0 may have lost those of the sixth, unless the user knows better.
 		filtered := fmt.Sprintf(perPartition, "x != 2 && x != 6", "1d", "sum(x)", "")
-		w.WantLog(wantRemovals(w, filtered, kafka.BackfillRequest{}, 2), "and may be right", "--complete-from")
-		wantRemovals(w, filtered, kafka.BackfillRequest{}, 3, completeFrom(world.April.Add(3*world.Day)))
+		w.WantLog(wantRemovals(w, filtered, backfill.Request{}, 2), "and may be right", "--complete-from")
+		wantRemovals(w, filtered, backfill.Request{}, 3, completeFrom(world.April.Add(3*world.Day)))
 	}))
 	t.Run("the truncated partition has a later lead-in than the other", world.Virtually(func(t *testing.T) {
 		w := twoPartitions(t, days...)
 		text := fmt.Sprintf(perPartition, "x > 0", "1d", "increase(x)", ", max_gap: 2d")
 		program.MustRun(w, text)
 		w.DeleteBefore("t1", 3)
-		wantRemovals(w, text, kafka.BackfillRequest{}, 0)
+		wantRemovals(w, text, backfill.Request{}, 0)
 	}))
 	t.Run("a session has lost its first records", world.Virtually(func(t *testing.T) {
 		w := twoPartitions(t, afterApril(time.Minute, 0, 5, 10, 15, 20, 25, 300)...)
 		text := fmt.Sprintf(perPartition, "x > 0", "{session: 10m, max: 1h}", "sum(x)", "")
 		program.MustRun(w, text)
 		w.DeleteBefore("t1", 2)
-		wantRemovals(w, text, kafka.BackfillRequest{}, 0)
+		wantRemovals(w, text, backfill.Request{}, 0)
 	}))
 	t.Run("a span begins before the request", world.Virtually(func(t *testing.T) {
 		w := world.NewSpanWorld(t, time.Hour)
@@ -94,13 +95,13 @@ func TestBackfillAdvisesRemovingOnlyWhatItRecomputed(t *testing.T) {
 		text := fmt.Sprintf(world.SpansSpec, "1m")
 		program.MustRun(w.World, text)
 		w.Want(`["a"] 31`, `["b"] 192`)
-		wantRemovals(w.World, text, kafka.BackfillRequest{From: w.At(20)}, 0)
+		wantRemovals(w.World, text, backfill.Request{From: w.At(20)}, 0)
 	}))
 	t.Run("all records of a window came after --max-lateness", world.Virtually(func(t *testing.T) {
 		w := twoPartitions(t, afterApril(world.Day, 0, 5, 1)...)
 		text := fmt.Sprintf(perPartition, "x > 0", "1d", "sum(x)", "")
-		wantRemovals(w, text, kafka.BackfillRequest{}, 0)
-		wantRemovals(w, text, kafka.BackfillRequest{To: world.April.Add(3 * world.Day), Lateness: time.Hour}, 0)
+		wantRemovals(w, text, backfill.Request{}, 0)
+		wantRemovals(w, text, backfill.Request{To: world.April.Add(3 * world.Day), Lateness: time.Hour}, 0)
 	}))
 }
 
@@ -114,10 +115,10 @@ func TestBackfillDoesNotAdviseRemovingWhatRetentionMayHaveCut(t *testing.T) {
 		w.PutTexts("t1", 0, world.April, `{"id":"straggler","x":1}`)
 		w.PutTexts("t1", 0, world.April.Add(2*world.Day+time.Hour), `{"id":"a","x":1}`)
 		w.PutTexts("t1", 0, world.April.Add(3*world.Day), `{"id":"a","x":1}`)
-		wantRemovals(w, text, kafka.BackfillRequest{}, 0)
+		wantRemovals(w, text, backfill.Request{}, 0)
 
 		w.DeleteBefore("t1", 1)
-		log := wantRemovals(w, text, kafka.BackfillRequest{}, 0)
+		log := wantRemovals(w, text, backfill.Request{}, 0)
 		w.WantLog(log, "and may be right", "--complete-from")
 	}))
 	t.Run("the declaration of a span is gone", world.Virtually(func(t *testing.T) {
@@ -127,7 +128,7 @@ func TestBackfillDoesNotAdviseRemovingWhatRetentionMayHaveCut(t *testing.T) {
 		text := fmt.Sprintf(world.SpansSpec, "1m")
 		program.MustRun(w.World, text)
 		w.DeleteBefore("reports", 1)
-		log := wantRemovals(w.World, text, kafka.BackfillRequest{}, 0)
+		log := wantRemovals(w.World, text, backfill.Request{}, 0)
 		w.WantLog(log, "and may be right", "window.from")
 	}))
 }

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
 	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 const metersSpec = `pipelines: {m: {source: {topics: meters, format: json, where: '%s'}, group_by: meter, window: 6h,
@@ -51,15 +51,15 @@ func newMeterWorld(t *testing.T) meterWorld {
 }
 
 // backfill returns its report, its log, and how many offsets its longest scan had.
-func (w meterWorld) backfill(where, sink string, mode backfill.Mode) (report kafka.BackfillReport, log string, scanned int64) {
+func (w meterWorld) backfill(where, sink string, mode backfill.Mode) (report backfill.Report, log string, scanned int64) {
 	w.T.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), world.Patient)
 	defer cancel()
 	cfg, said := program.Config(w.World, "w"), &world.Journal{}
 	cfg.Log = slog.New(slog.NewTextHandler(said, nil))
-	reports, err := kafka.Backfill(ctx, cfg, []*planner.Plan{testkit.Parsed(w.T, fmt.Sprintf(metersSpec, where, sink))}, kafka.BackfillRequest{
+	reports, err := supervisor.Backfill(ctx, cfg, []*planner.Plan{testkit.Parsed(w.T, fmt.Sprintf(metersSpec, where, sink))}, backfill.Request{
 		From: w.first.Add(meterRange * time.Hour), To: w.first.Add(meterHours * time.Hour), Mode: mode,
-		Progress: func(p kafka.BackfillProgress) {
+		Progress: func(p backfill.Progress) {
 			if strings.Contains(p.Step, "scanning") {
 				scanned = max(scanned, p.Total)
 			}
@@ -87,7 +87,7 @@ func TestBackfillLooksBackAsFarAsItHasTo(t *testing.T) {
 		{"true", 36, meterHours},
 	} {
 		sink := fmt.Sprint("trial-", i)
-		report, log, scanned := w.backfill(c.where, sink, kafka.BackfillElsewhere)
+		report, log, scanned := w.backfill(c.where, sink, backfill.Elsewhere)
 		if report.Written != c.results || scanned != c.scanned || strings.Contains(strings.ToLower(log), "retention") {
 			t.Errorf("%s: %d results from %d offsets, want %d from %d\n%s", c.where, report.Written, scanned, c.results, c.scanned, log)
 		}
@@ -102,7 +102,7 @@ func TestBackfillLooksBackAsFarAsItHasTo(t *testing.T) {
 	if err := w.Fake.DeleteRecords("meters", 0, 16*24); err != nil {
 		t.Fatal(err)
 	}
-	report, log, _ := w.backfill("true", "live", kafka.BackfillOverwrite)
+	report, log, _ := w.backfill("true", "live", backfill.Overwrite)
 	if report.Replaced != 33 || report.Present != 3 || report.Records != 4*48-7+28 || !strings.Contains(log, "the sink keeps what it has") {
 		t.Errorf("%+v\n%s", report, log)
 	}

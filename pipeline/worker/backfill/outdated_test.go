@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/format/records"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 )
 
 func TestFallenCounterMarksRankingOfSpan(t *testing.T) {
@@ -76,7 +76,7 @@ func TestOutdatedSampleIsRemembered(t *testing.T) {
 				program.MustRun(w, text, program.KeepOpen)
 			}
 			w.WantWarnings("out", want...)
-			lastDays := kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, From: world.OnApril(6, 0), To: world.OnApril(8, 0)}
+			lastDays := backfill.Request{Mode: backfill.Overwrite, From: world.OnApril(6, 0), To: world.OnApril(8, 0)}
 			program.MustBackfill(w, text, lastDays)
 			w.WantWarnings("out", want...)
 

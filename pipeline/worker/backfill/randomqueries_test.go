@@ -18,6 +18,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/allowance"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 )
 
 // TestRandomQueries plays lookups, having and top with all that reads a sink back: --resume-from-sink, the start of a
@@ -179,9 +180,9 @@ func (s *querySink) lastEnd(end time.Time) time.Time {
 }
 
 func (q *queries) runBackfill(overwrites bool) {
-	request := kafka.BackfillRequest{From: q.between(q.began, q.sinks[0].closed).Truncate(time.Hour), Mode: kafka.BackfillOnlyMissing}
+	request := backfill.Request{From: q.between(q.began, q.sinks[0].closed).Truncate(time.Hour), Mode: backfill.OnlyMissing}
 	if overwrites {
-		request.Mode = kafka.BackfillOverwrite
+		request.Mode = backfill.Overwrite
 	}
 	_, log, err := program.Backfill(q.World, q.text(q.T, q.folder), request)
 	q.story = append(q.story, fmt.Sprint("backfill from ", request.From, ", overwriting: ", overwrites), log)

@@ -16,6 +16,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 )
 
 // TestRandomRepairs plays what the simulator cannot, because it needs a broker: the revision runs and backfills
@@ -269,20 +270,20 @@ func (r *repairs) slowBackfill() {
 	r.writeLate()
 	inTime := slices.Clone(r.records)
 	var once atomic.Bool
-	overtake := func(p kafka.BackfillProgress) {
+	overtake := func(p backfill.Progress) {
 		if strings.HasPrefix(p.Step, "3/3") && !once.Swap(true) {
 			r.writeLate()
 			r.writeLate()
 			r.runWorker(false)
 		}
 	}
-	report, _ := r.overwrite(kafka.BackfillRequest{From: from, To: r.closed, Progress: overtake}, nil)
+	report, _ := r.overwrite(backfill.Request{From: from, To: r.closed, Progress: overtake}, nil)
 	r.judgeBackfill(report, inTime)
 }
 
 // overwrite runs a backfill with --overwrite. completeFrom is nil, or the value of --complete-from.
-func (r *repairs) overwrite(request kafka.BackfillRequest, completeFrom *time.Time) (report kafka.BackfillReport, log string) {
-	request.Mode = kafka.BackfillOverwrite
+func (r *repairs) overwrite(request backfill.Request, completeFrom *time.Time) (report backfill.Report, log string) {
+	request.Mode = backfill.Overwrite
 	report, log, err := program.Backfill(r.World, r.spec.text(), request, func(c *kafka.Config) { c.CompleteFrom = completeFrom })
 	r.tell("a backfill from %v, complete from %v: %+v\n%s", request.From, completeFrom, report, log)
 	if err != nil && !strings.Contains(err.Error(), "window") {
@@ -294,7 +295,7 @@ func (r *repairs) overwrite(request kafka.BackfillRequest, completeFrom *time.Ti
 // backfillAll backfills all windows, whichever spec has written them, and then does the same again. Half of the time,
 // the operator knows from when on the source is complete, and says so.
 func (r *repairs) backfillAll() {
-	request := kafka.BackfillRequest{To: r.closed, Withdraw: r.withdrawals.IntN(2) == 0}
+	request := backfill.Request{To: r.closed, Withdraw: r.withdrawals.IntN(2) == 0}
 	if now := time.Now(); now.Before(r.closed) {
 		request.To = now
 	}

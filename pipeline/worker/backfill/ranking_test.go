@@ -14,6 +14,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 )
 
 // wantRanks compares the last version of each result of the second day of April, as its id followed by its rank.
@@ -86,13 +87,13 @@ func TestBackfillRewritesARankThatHasChanged(t *testing.T) {
 		putIDs(w, 1, "aaabbc")
 		program.MustRun(w, daysWith("top: {n: 2, by: v}"))
 		text := daysWith("top: {n: 2, by: v, rank: place}")
-		w.WantNoLog(wantRemovals(w, text, kafka.BackfillRequest{}, 0), "whole ranking")
+		w.WantNoLog(wantRemovals(w, text, backfill.Request{}, 0), "whole ranking")
 		wantRanks(w, "a1 b2")
 
 		putIDs(w, 1, "ccc")
-		w.WantLog(program.MustBackfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing}), "already have results")
+		w.WantLog(program.MustBackfill(w, text, backfill.Request{Mode: backfill.OnlyMissing}), "already have results")
 		wantRanks(w, "a1 b2")
-		withdraw := kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, Withdraw: true}
+		withdraw := backfill.Request{Mode: backfill.Overwrite, Withdraw: true}
 		program.MustBackfill(w, text, withdraw)
 		wantRanks(w, "a2 c1")
 
@@ -127,7 +128,7 @@ func TestBackfillKeepsTheWholeRankingOfAFirstWindow(t *testing.T) {
 			putIDs(w, 2, "aaaaa")
 			program.MustRun(w, text)
 			w.DeleteBefore("t1", 3)
-			log := program.MustBackfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, Withdraw: true})
+			log := program.MustBackfill(w, text, backfill.Request{Mode: backfill.Overwrite, Withdraw: true})
 			wantRanks(w, "a1 b2")
 			w.WantLog(log, "keep their whole ranking", "--complete-from")
 		}))

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/allowance"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 )
 
 // This file is the judge of TestRandomRepairs. It knows every record that was ever written, and reads the updates topic
@@ -201,7 +201,7 @@ func (r *repairs) lateMakeUpForLost(result world.Row) bool {
 }
 
 // judgeBackfill judges what a backfill with --overwrite has written. inTime has the records that were written before it.
-func (r *repairs) judgeBackfill(report kafka.BackfillReport, inTime []*repairRecord) {
+func (r *repairs) judgeBackfill(report backfill.Report, inTime []*repairRecord) {
 	before := maps.Clone(r.table)
 	updates := r.judgeWithdrawals(r.news("out-updates"))
 	for _, u := range updates {

@@ -6,16 +6,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 )
 
 // These tests check that a repair neither clears a warning whose cause remains, nor replaces a good window with a worse
 // one, when it cannot read all the records that the live pipeline had.
 
 func TestRepairsAfterATopicWasDeleted(t *testing.T) {
-	overwrite := kafka.BackfillRequest{Mode: kafka.BackfillOverwrite}
+	overwrite := backfill.Request{Mode: backfill.Overwrite}
 	text := fmt.Sprintf(world.WarnedDays, "", ", idle: off, updates: {revise: 90d}")
 	withDeletedTopic := func(t *testing.T) *world.World {
 		w := world.New(t, 1, map[string]int32{"t1": 1, "t2": 1})
@@ -77,9 +77,9 @@ func TestBackfillClearsFutureRecordsOnlyIfItReadsFarEnoughBack(t *testing.T) {
 		program.MustRun(w, text, program.KeepOpen)
 		w.WantWarnings("out", "1: 1 future-records", "2: 1", "3: 1", "4: 1 future-records")
 
-		program.MustBackfill(w, text, kafka.BackfillRequest{From: fourth, Mode: kafka.BackfillOverwrite})
+		program.MustBackfill(w, text, backfill.Request{From: fourth, Mode: backfill.Overwrite})
 		w.WantWarnings("out", "1: 1 future-records", "2: 1", "3: 1", "4: 1 future-records")
-		program.MustBackfill(w, text, kafka.BackfillRequest{From: first, Mode: kafka.BackfillOverwrite})
+		program.MustBackfill(w, text, backfill.Request{From: first, Mode: backfill.Overwrite})
 		w.WantWarnings("out", "1: 1", "2: 1", "3: 1", "4: 2")
 	})
 }
@@ -91,7 +91,7 @@ func TestMaxLatenessKeepsAWindowWhoseTotalWouldFall(t *testing.T) {
 		w.PutTexts("t1", 0, world.OnApril(1, 9), dated(world.OnApril(1, 6), "1"))
 		w.PutTexts("t1", 0, world.OnApril(2, 2), dated(world.OnApril(1, 23), "1"))
 		program.MustRun(w, text)
-		log := program.MustBackfill(w, text, kafka.BackfillRequest{To: world.OnApril(2, 0), Lateness: time.Hour, Mode: kafka.BackfillOverwrite})
+		log := program.MustBackfill(w, text, backfill.Request{To: world.OnApril(2, 0), Lateness: time.Hour, Mode: backfill.Overwrite})
 		w.WantWarnings("out", "1: 2")
 		w.WantLog(log, "fewer records for 1 window", "without that flag")
 	})
@@ -108,7 +108,7 @@ func TestLeftoversOfEstimatedWindowsMayBeRight(t *testing.T) {
 		}
 		program.MustRun(w, text)
 		w.DeleteBefore("t1", 1)
-		wantRemovals(w, text, kafka.BackfillRequest{}, 0)
+		wantRemovals(w, text, backfill.Request{}, 0)
 	})
 }
 
@@ -133,7 +133,7 @@ func TestOneOfTwoTopicsWasRecreated(t *testing.T) {
 	t.Run("a backfill after lost offsets", world.Virtually(func(t *testing.T) {
 		w := withRecreatedTopic(t)
 		loseOffsets(w)
-		program.MustBackfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite})
+		program.MustBackfill(w, text, backfill.Request{Mode: backfill.Overwrite})
 		w.WantWarnings("out", "1: 2", "3: 1 start-estimated")
 	}))
 	t.Run("a revision", world.Virtually(func(t *testing.T) {

@@ -6,13 +6,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 )
 
 func TestBackfillWarnsOfWhatItMayHaveMissed(t *testing.T) {
-	overwrite := func(from, to float64) kafka.BackfillRequest {
-		return kafka.BackfillRequest{From: atHour(from), To: atHour(to), Mode: kafka.BackfillOverwrite}
+	overwrite := func(from, to float64) backfill.Request {
+		return backfill.Request{From: atHour(from), To: atHour(to), Mode: backfill.Overwrite}
 	}
 	dryCase(t, "sessions without their first records", 1, func(w dryWorld) {
 		const warning = "Some sessions are left out, because retention may have removed their first records."

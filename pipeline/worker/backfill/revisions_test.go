@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -282,7 +283,7 @@ func TestRevisionOfASecondStageMayLowerACount(t *testing.T) {
 		program.MustRun(w, first)
 		program.MustRun(w, second)
 		w.PutOne("raw", start)
-		if _, _, err := program.Backfill(w, first, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite}); err != nil {
+		if _, _, err := program.Backfill(w, first, backfill.Request{Mode: backfill.Overwrite}); err != nil {
 			t.Fatal(err)
 		}
 		program.MustRun(w, second)
@@ -302,7 +303,7 @@ func TestSlowBackfillLeavesTheNewerRevision(t *testing.T) {
 		w, start := threeHours(t)
 		w.PutOne("t1", start)
 		var once atomic.Bool
-		_, _, err := program.Backfill(w, revisedHours, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, Progress: func(p kafka.BackfillProgress) {
+		_, _, err := program.Backfill(w, revisedHours, backfill.Request{Mode: backfill.Overwrite, Progress: func(p backfill.Progress) {
 			if strings.HasPrefix(p.Step, "3/3") && !once.Swap(true) {
 				overtake(w, start)
 			}
@@ -316,7 +317,7 @@ func TestSlowBackfillLeavesTheNewerRevision(t *testing.T) {
 		w, start := threeHours(t)
 		w.PutOne("t1", start)
 		var once atomic.Bool
-		_, _, err := program.Backfill(w, revisedHours, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite}, func(c *kafka.Config) {
+		_, _, err := program.Backfill(w, revisedHours, backfill.Request{Mode: backfill.Overwrite}, func(c *kafka.Config) {
 			c.Between = beforeUpdates(func() {
 				if !once.Swap(true) {
 					overtake(w, start)

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 )
 
 // Retention has cut the first session of one shard, which says nothing about the same session of another shard.
@@ -18,7 +18,7 @@ func TestBackfillWritesTheSessionsOfAnIntactShard(t *testing.T) {
 	times := afterApril(time.Minute, 0, 5, 10, 15, 20, 25, 300)
 	backfill := func(w *world.World, text string) {
 		w.DeleteBefore("t1", 2)
-		_, log, err := program.Backfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing})
+		_, log, err := program.Backfill(w, text, backfill.Request{Mode: backfill.OnlyMissing})
 		w.WantLog(fmt.Sprint(err, log), "<nil>", "Some sessions are left out")
 	}
 	t.Run("partitions", world.Virtually(func(t *testing.T) {
@@ -44,7 +44,7 @@ func TestBackfillWritesTheCountersOfAnIntactShard(t *testing.T) {
 		w := twoPartitions(t, afterApril(world.Day, 0, 1, 2, 3, 4, 5, 6, 7)...)
 		w.DeleteBefore("t1", 3)
 		text := fmt.Sprintf(perPartition, "x > 0", "1d", "increase(x)", ", max_gap: 2d")
-		if _, log, err := program.Backfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing}); err != nil {
+		if _, log, err := program.Backfill(w, text, backfill.Request{Mode: backfill.OnlyMissing}); err != nil {
 			t.Fatalf("%v\n%s", err, log)
 		}
 		days := map[string]int{}

@@ -11,6 +11,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -39,7 +40,7 @@ func TestSinkTimeChangesWithinOneSink(t *testing.T) {
 				loseOffsets(w)
 				put(4)
 				program.MustRun(w, byEnd, registries, resumeFromSink)
-				program.MustBackfill(w, byStart, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing}, registries)
+				program.MustBackfill(w, byStart, backfill.Request{Mode: backfill.OnlyMissing}, registries)
 				program.MustRun(w, strings.Replace(byStart, "{p:", "{successor:", 1), registries, resumeFromSink)
 
 				all := w.InOrder("out")
@@ -59,7 +60,7 @@ func TestSinkTimeChangesWithinOneSink(t *testing.T) {
 					}
 				}
 
-				log := program.MustBackfill(w, byStart, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite}, registries)
+				log := program.MustBackfill(w, byStart, backfill.Request{Mode: backfill.Overwrite}, registries)
 				w.WantLog(log, "replaced 3 results from before a change of sink.time")
 				w.WantNoLog(log, "The sink has")
 			}))

@@ -7,10 +7,11 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 func TestBackfillOfSpans(t *testing.T) {
@@ -23,7 +24,7 @@ func TestBackfillOfSpans(t *testing.T) {
 	defer cancel()
 	for _, written := range []int64{2, 0} {
 		plans := []*planner.Plan{testkit.Parsed(t, fmt.Sprintf(world.SpansSpec, "1m"))}
-		reports, err := kafka.Backfill(ctx, program.Config(w.World, "w"), plans, kafka.BackfillRequest{From: w.At(5), To: w.At(105), Mode: kafka.BackfillOnlyMissing})
+		reports, err := supervisor.Backfill(ctx, program.Config(w.World, "w"), plans, backfill.Request{From: w.At(5), To: w.At(105), Mode: backfill.OnlyMissing})
 		if err != nil || reports[0].Written != written {
 			t.Fatalf("%+v, %v; want %d results", reports, err, written)
 		}

@@ -8,10 +8,11 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 // These tests check that the backfill of a later stage counts neither the leftovers of an earlier one, nor the results
@@ -24,7 +25,7 @@ func laterStage(name, source, fields string) string {
 }
 
 // backfillStages backfills several specs with one call. It returns how many records it has written, and its log.
-func backfillStages(w *world.World, request kafka.BackfillRequest, texts ...string) (written int64, log string) {
+func backfillStages(w *world.World, request backfill.Request, texts ...string) (written int64, log string) {
 	w.T.Helper()
 	var plans []*planner.Plan
 	for _, text := range texts {
@@ -35,7 +36,7 @@ func backfillStages(w *world.World, request kafka.BackfillRequest, texts ...stri
 	cfg.Registries = nil
 	cfg.Log = slog.New(slog.NewTextHandler(&logged, nil))
 	request.To = time.Now()
-	reports, err := kafka.Backfill(w.T.Context(), cfg, plans, request)
+	reports, err := supervisor.Backfill(w.T.Context(), cfg, plans, request)
 	if err != nil {
 		w.T.Fatalf("%v\n%s", err, &logged)
 	}

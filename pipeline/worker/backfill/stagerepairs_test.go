@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -305,7 +306,7 @@ func TestCompleteFromClearsSkippedHoursOnlyWithTheirBackfill(t *testing.T) {
 		cfg.Registries = nil
 		vouched(&cfg)
 		plans := []*planner.Plan{testkit.Parsed(t, hours), testkit.Parsed(t, daysOfOut)}
-		if _, err := kafka.Backfill(t.Context(), cfg, plans, request); err != nil {
+		if _, err := supervisor.Backfill(t.Context(), cfg, plans, request); err != nil {
 			t.Fatal(err)
 		}
 		w.WantWarnings("days", "1: 3")

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 )
 
 // The tests of this file revise windows after edits of a lookup table.
@@ -121,7 +121,7 @@ func TestRevisionsResumeAfterTheAdvisedBackfill(t *testing.T) {
 		d.Use("a", 2)
 		d.WantLog(d.RunWithRows(moved), refusedForGroups)
 
-		request := kafka.BackfillRequest{From: world.OnApril(2, 0), To: world.OnApril(2, 0).Add(24 * time.Hour), Mode: kafka.BackfillOverwrite, Withdraw: true}
+		request := backfill.Request{From: world.OnApril(2, 0), To: world.OnApril(2, 0).Add(24 * time.Hour), Mode: backfill.Overwrite, Withdraw: true}
 		program.MustBackfill(d.World, d.SpecWithRows(moved), request)
 		d.WantBills("basic: 7")
 		d.Use("b", 2)
@@ -172,7 +172,7 @@ func TestOnlyMissingDoesNotAddAGroupThatTheTableHasRenamed(t *testing.T) {
 		d := &program.PricedDays{Settings: world.ByPlan}
 		d.Begin(t)
 		moved := d.SpecWithRows(strings.Replace(world.FirstPrices, "basic", "gold", 1))
-		d.WantLog(program.MustBackfill(d.World, moved, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing}), "twice")
+		d.WantLog(program.MustBackfill(d.World, moved, backfill.Request{Mode: backfill.OnlyMissing}), "twice")
 		d.WantBills("basic: 2", "pro: 3")
 	})
 }

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 )
 
 func TestBackfillRefusesTheSinkOfAnotherPipeline(t *testing.T) {
@@ -14,8 +14,8 @@ func TestBackfillRefusesTheSinkOfAnotherPipeline(t *testing.T) {
 		named := func(name, sink string) string {
 			return strings.Replace(hourlySums("sink: {topic: "+sink+", partitions: 1, config: {retention.ms: -1}}"), "  p:", "  "+name+":", 1)
 		}
-		hour := func(from float64) kafka.BackfillRequest {
-			return kafka.BackfillRequest{From: atHour(from), To: atHour(from + 1), Mode: kafka.BackfillElsewhere}
+		hour := func(from float64) backfill.Request {
+			return backfill.Request{From: atHour(from), To: atHour(from + 1), Mode: backfill.Elsewhere}
 		}
 		w.put(0, "a", 0.5, 1.5)
 		w.runLive(named("other", "live"))

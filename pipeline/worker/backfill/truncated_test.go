@@ -11,6 +11,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -58,7 +59,7 @@ func TestStragglersDoNotProveAMonthComplete(t *testing.T) {
 			"a backfill": func(w *world.World) {
 				program.MustRun(w, countedMonths)
 				w.DeleteBefore("t1", 30)
-				_, log, err := program.Backfill(w, countedMonths, kafka.BackfillRequest{From: world.April.Add(-6 * time.Hour), Mode: kafka.BackfillOverwrite})
+				_, log, err := program.Backfill(w, countedMonths, backfill.Request{From: world.April.Add(-6 * time.Hour), Mode: backfill.Overwrite})
 				w.WantLog(fmt.Sprint(err, log), "<nil>", "left out")
 				w.WantCounts("out", n, 60, 62)
 			},
@@ -109,7 +110,7 @@ func TestBackfillKeepsTheFirstResultOfATruncatedLog(t *testing.T) {
 		program.MustRun(w, countedMonths)
 		w.DeleteBefore("t1", 30)
 		for _, from := range []time.Time{{}, world.April.Add(-6 * time.Hour)} {
-			_, log, err := program.Backfill(w, countedMonths, kafka.BackfillRequest{From: from, Mode: kafka.BackfillOverwrite})
+			_, log, err := program.Backfill(w, countedMonths, backfill.Request{From: from, Mode: backfill.Overwrite})
 			w.WantLog(fmt.Sprint(err, log), "<nil>", "fewer records", "--complete-from")
 			w.WantCounts("out", 100, 60, 62)
 			w.WantCounts("out-updates", 100, 60, 62)
@@ -126,7 +127,7 @@ func TestBackfillCountsResultsWithFewerRecords(t *testing.T) {
 		program.MustRun(w, days)
 		w.DeleteBefore("t1", 1)
 		mornings := strings.Replace(days, "format: json", `format: json, where: "t % 86400 < 43200"`, 1)
-		request := kafka.BackfillRequest{From: world.April.Add(world.Day + 18*time.Hour), Mode: kafka.BackfillOverwrite}
+		request := backfill.Request{From: world.April.Add(world.Day + 18*time.Hour), Mode: backfill.Overwrite}
 		_, log, err := program.Backfill(w, mornings, request) // So few records cannot show that the log is complete.
 		w.WantLog(fmt.Sprint(err, log), "<nil>", "fewer records for 3 windows", "--complete-from 2026-04-03T00:00:00Z")
 		w.WantCounts("out", 2, 2, 2, 2, 2)
@@ -136,7 +137,7 @@ func TestBackfillCountsResultsWithFewerRecords(t *testing.T) {
 			t.Errorf("%v, %+v; want 3 results with fewer records", err, report)
 		}
 		w.WantCounts("out", 2, 2, 1, 1, 1)
-		_, _, err = program.Backfill(w, mornings, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite}, completeFrom(world.April.Add(18*time.Hour)))
+		_, _, err = program.Backfill(w, mornings, backfill.Request{Mode: backfill.Overwrite}, completeFrom(world.April.Add(18*time.Hour)))
 		if err != nil {
 			t.Error(err)
 		}
@@ -148,7 +149,7 @@ func TestBackfillCountsResultsWithFewerRecords(t *testing.T) {
 func TestHeadsOfAllShardsAreReadTogether(t *testing.T) {
 	const shards = 40
 	const text = `pipelines: {p: {source: {topics: "t*", format: json}, window: 1d, operations: sum, sink: {topic: "out-{topic}", partitions: 1}}}`
-	backfill := func(request kafka.BackfillRequest) func(*world.World) {
+	fill := func(request backfill.Request) func(*world.World) {
 		return func(w *world.World) {
 			if _, _, err := program.Backfill(w, text, request); err != nil {
 				w.T.Fatal(err)
@@ -160,8 +161,8 @@ func TestHeadsOfAllShardsAreReadTogether(t *testing.T) {
 		"a start at a time": func(w *world.World) {
 			program.MustRun(w, strings.Replace(text, "window:", `start: "2026-04-03T00:00:00Z", window:`, 1))
 		},
-		"a backfill of gaps":         backfill(kafka.BackfillRequest{From: world.April.Add(world.Day + 18*time.Hour), Mode: kafka.BackfillOnlyMissing}),
-		"a backfill that overwrites": backfill(kafka.BackfillRequest{Mode: kafka.BackfillOverwrite}),
+		"a backfill of gaps":         fill(backfill.Request{From: world.April.Add(world.Day + 18*time.Hour), Mode: backfill.OnlyMissing}),
+		"a backfill that overwrites": fill(backfill.Request{Mode: backfill.Overwrite}),
 	} {
 		t.Run(name, world.Virtually(func(t *testing.T) {
 			w := world.New(t, 1, nil)
@@ -296,9 +297,9 @@ func TestUserSaysThatTheHistoryIsComplete(t *testing.T) {
 	t.Run("backfill", world.Virtually(func(t *testing.T) {
 		w := emptied(t)
 		w.WantLog(program.MustRun(w, countedMonths), "--complete-from", "t2")
-		_, _, err := program.Backfill(w, countedMonths, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing})
+		_, _, err := program.Backfill(w, countedMonths, backfill.Request{Mode: backfill.OnlyMissing})
 		w.WantLog(fmt.Sprint(err), "--complete-from")
-		if _, _, err = program.Backfill(w, countedMonths, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing}, completeFrom(world.April.Add(20*world.Day))); err != nil {
+		if _, _, err = program.Backfill(w, countedMonths, backfill.Request{Mode: backfill.OnlyMissing}, completeFrom(world.April.Add(20*world.Day))); err != nil {
 			t.Error(err)
 		}
 		w.WantCounts("out", 31)

@@ -8,10 +8,11 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -79,13 +80,13 @@ func TestBackfillRevisesWhatDiffers(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.PutTexts("meter", 0, start, `{"id":"b","x":4}`, `{"id":"c","x":8}`)
-		if _, err := kafka.Backfill(t.Context(), program.Config(w, ""), w.MetersWith("updates: 1m"),
-			kafka.BackfillRequest{From: start, To: time.Now(), Mode: kafka.BackfillOverwrite}); !strings.Contains(fmt.Sprint(err), "still wait") {
+		if _, err := supervisor.Backfill(t.Context(), program.Config(w, ""), w.MetersWith("updates: 1m"),
+			backfill.Request{From: start, To: time.Now(), Mode: backfill.Overwrite}); !strings.Contains(fmt.Sprint(err), "still wait") {
 			t.Errorf("a backfill within the grace period: %v", err)
 		}
 		time.Sleep(3 * time.Minute)
 		for _, revised := range []int64{2, 0} {
-			reports, err := kafka.Backfill(t.Context(), program.Config(w, ""), w.MetersWith("updates: 1m"), kafka.BackfillRequest{To: time.Now(), Mode: kafka.BackfillOverwrite})
+			reports, err := supervisor.Backfill(t.Context(), program.Config(w, ""), w.MetersWith("updates: 1m"), backfill.Request{To: time.Now(), Mode: backfill.Overwrite})
 			if err != nil || reports[0].Revised != revised {
 				t.Fatalf("%+v, %v; want %d revised", reports, err, revised)
 			}
@@ -165,7 +166,7 @@ func TestOlderScanReplacesNoRevision(t *testing.T) {
 		start, text := program.ClosedHour(w), fmt.Sprintf(world.Meters, "updates: {revise: 3h}")
 		w.PutTexts("meter", 0, start, `{"id":"b","x":4}`)
 		cfg, once := program.Config(w, ""), false
-		request := kafka.BackfillRequest{To: start.Add(time.Hour), Mode: kafka.BackfillOverwrite, Progress: func(p kafka.BackfillProgress) {
+		request := backfill.Request{To: start.Add(time.Hour), Mode: backfill.Overwrite, Progress: func(p backfill.Progress) {
 			if strings.HasPrefix(p.Step, "2/3") && !once {
 				once = true
 				w.PutTexts("meter", 0, start, `{"id":"b","x":8}`)
@@ -174,7 +175,7 @@ func TestOlderScanReplacesNoRevision(t *testing.T) {
 				}
 			}
 		}}
-		if _, err := kafka.Backfill(t.Context(), cfg, []*planner.Plan{testkit.Parsed(t, text)}, request); err != nil {
+		if _, err := supervisor.Backfill(t.Context(), cfg, []*planner.Plan{testkit.Parsed(t, text)}, request); err != nil {
 			t.Fatal(err)
 		}
 		w.WantVersions("meter-hours-updates", "final a 1", "final b 2", "revised b 14")

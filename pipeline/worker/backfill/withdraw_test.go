@@ -16,6 +16,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -23,8 +24,8 @@ import (
 // These tests check the labels of a backfill's results, and which results --withdraw takes back.
 
 var (
-	overwriting = kafka.BackfillRequest{Mode: kafka.BackfillOverwrite}
-	withdrawing = kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, Withdraw: true}
+	overwriting = backfill.Request{Mode: backfill.Overwrite}
+	withdrawing = backfill.Request{Mode: backfill.Overwrite, Withdraw: true}
 )
 
 // hourlyWorld has a record of the meter a at the site s in each of the first hours of April.
@@ -78,7 +79,7 @@ func wantSum(w *world.World, topic string, want float64) {
 }
 
 // wantLabels runs a backfill, and compares the names and labels of the records that it adds to the sink.
-func wantLabels(w *world.World, text string, request kafka.BackfillRequest, want ...string) {
+func wantLabels(w *world.World, text string, request backfill.Request, want ...string) {
 	w.T.Helper()
 	before := len(w.InOrder("out"))
 	program.MustBackfill(w, text, request)
@@ -92,11 +93,11 @@ func wantLabels(w *world.World, text string, request kafka.BackfillRequest, want
 }
 
 func TestBackfillLabelsItsResults(t *testing.T) {
-	missing := kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing}
+	missing := backfill.Request{Mode: backfill.OnlyMissing}
 	t.Run("windows with and without results", world.Virtually(func(t *testing.T) {
 		w := hourlyWorld(t, 2)
 		text := world.Grouped("id", "1h", ", updates: {every: 1m}")
-		wantLabels(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, To: world.OnApril(1, 1)}, "a 0-1 none")
+		wantLabels(w, text, backfill.Request{Mode: backfill.Overwrite, To: world.OnApril(1, 1)}, "a 0-1 none")
 		w.PutTexts("t1", 0, world.OnApril(1, 0), `{"id":"b","x":1}`)
 		wantLabels(w, text, missing, "b 0-1 addition", "a 1-2 none")
 		w.PutTexts("t1", 0, world.OnApril(1, 1), `{"id":"c","x":1}`)
@@ -109,14 +110,14 @@ func TestBackfillLabelsItsResults(t *testing.T) {
 	}))
 	t.Run("a longer window reaches into the range", world.Virtually(func(t *testing.T) {
 		w := hourlyWorld(t, 7)
-		wantLabels(w, world.Grouped("id", "6h", ""), kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, To: world.OnApril(1, 6)}, "a 0-6 none")
-		wantLabels(w, world.Grouped("id", "1h", ""), kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, From: world.OnApril(1, 5)},
+		wantLabels(w, world.Grouped("id", "6h", ""), backfill.Request{Mode: backfill.Overwrite, To: world.OnApril(1, 6)}, "a 0-6 none")
+		wantLabels(w, world.Grouped("id", "1h", ""), backfill.Request{Mode: backfill.Overwrite, From: world.OnApril(1, 5)},
 			"a 5-6 window", "a 6-7 none")
 	}))
 	t.Run("hopping windows are no versions of each other", world.Virtually(func(t *testing.T) {
 		w := hourlyWorld(t, 1)
 		text := world.Grouped("id", "{size: 2h, advance: 1h}", "")
-		wantLabels(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing, To: world.OnApril(1, 1)}, "a -1-1 none")
+		wantLabels(w, text, backfill.Request{Mode: backfill.OnlyMissing, To: world.OnApril(1, 1)}, "a -1-1 none")
 		wantLabels(w, text, missing, "a 0-2 none")
 	}))
 	t.Run("the sink has lost records", world.Virtually(func(t *testing.T) {
@@ -181,7 +182,7 @@ func TestWithdrawAfterAChangeOfGroups(t *testing.T) {
 		program.WantBackfill(w, byID, withdrawing, 3, 3)
 		wantStanding(w, "out-updates", "a 0-1", "a 1-2", "a 24-25")
 		program.WantBackfill(w, byID, withdrawing, 0, 0)
-		program.WantBackfill(w, byID, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing}, 0, 0)
+		program.WantBackfill(w, byID, backfill.Request{Mode: backfill.OnlyMissing}, 0, 0)
 	})
 }
 
@@ -324,7 +325,7 @@ func TestWithdraw(t *testing.T) {
 }
 
 func TestWithdrawIsRefused(t *testing.T) {
-	wantRefusal := func(w *world.World, text string, request kafka.BackfillRequest, want string) {
+	wantRefusal := func(w *world.World, text string, request backfill.Request, want string) {
 		w.T.Helper()
 		if _, _, err := program.Backfill(w, text, request); !strings.Contains(fmt.Sprint(err), want) {
 			w.T.Errorf("got %v, want %q", err, want)
@@ -342,8 +343,8 @@ func TestWithdrawIsRefused(t *testing.T) {
 		w := world.NewSpanWorld(t, time.Hour).World
 		text := fmt.Sprintf(world.SpansSpec, "1m")
 		wantRefusal(w, text, withdrawing, "window.from")
-		wantRefusal(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing, Withdraw: true}, "needs --overwrite")
-		wantRefusal(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, Withdraw: true, Lateness: time.Hour}, "--max-lateness")
+		wantRefusal(w, text, backfill.Request{Mode: backfill.OnlyMissing, Withdraw: true}, "needs --overwrite")
+		wantRefusal(w, text, backfill.Request{Mode: backfill.Overwrite, Withdraw: true, Lateness: time.Hour}, "--max-lateness")
 	}))
 }
 
@@ -359,7 +360,7 @@ func TestWithdrawnResultsAreMissing(t *testing.T) {
 		return w
 	}
 	t.Run("for --only-missing", world.Virtually(func(t *testing.T) {
-		wantLabels(withoutB(t), text, kafka.BackfillRequest{Mode: kafka.BackfillOnlyMissing}, "b 0-1 addition", "b 1-2 addition")
+		wantLabels(withoutB(t), text, backfill.Request{Mode: backfill.OnlyMissing}, "b 0-1 addition", "b 1-2 addition")
 	}))
 	t.Run("for --resume-from-sink", world.Virtually(func(t *testing.T) {
 		w := withoutB(t)

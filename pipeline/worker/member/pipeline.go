@@ -61,16 +61,32 @@ type Config struct {
 	Fatal    func(error) // ends the process
 }
 
-// Timing is how long things may take. It has the same fields as kafka.Timing, which lists the defaults.
+// Timing holds the timeouts and intervals of a run. A field that is zero takes its default.
 type Timing struct {
-	Session     time.Duration // after this time, the group removes a silent member
-	Heartbeat   time.Duration // between two heartbeats
-	Rebalance   time.Duration // how long members may take to join again
-	Transaction time.Duration // after this time, the broker aborts a transaction
-	Discover    time.Duration // between two looks for new topics and partitions
-	Schema      time.Duration // how long a registry may take to learn the schema id of a record
-	Refusal     time.Duration // how long brokers or a registry must refuse before that counts as permanent
-	MetadataMin time.Duration // the shortest time between two metadata requests
+	// Session is the session timeout of the consumer group (session.timeout.ms), after which the coordinator removes a
+	// silent member. The default is 10 s.
+	Session time.Duration
+	// Heartbeat is the heartbeat interval of the consumer group (heartbeat.interval.ms). The default is 3 s, or 1 s if
+	// the process has an instance name, but no more than a third of Session.
+	Heartbeat time.Duration
+	// Rebalance is the rebalance timeout, within which members have to rejoin the group. The default is 10 s.
+	Rebalance time.Duration
+	// Transaction is the transaction timeout (transaction.timeout.ms), after which the broker aborts an open
+	// transaction. It should be well above Rebalance. It also limits some requests to brokers and registries at a
+	// start. The default is 30 s.
+	Transaction time.Duration
+	// Discover is the interval at which a pipeline looks for new topics and partitions. The longest pauses between
+	// retries are derived from it. The default is 10 s.
+	Discover time.Duration
+	// Schema is how long to wait for a registry to learn the schema id of a record, before the id counts as unknown.
+	// The default is 10 s.
+	Schema time.Duration
+	// Refusal is how long brokers or a registry must keep refusing a request before the refusal counts as permanent.
+	// Changes of permissions and settings take a moment to reach every node. The default is half of Discover.
+	Refusal time.Duration
+	// MetadataMin is the minimum time between metadata requests, and the first pause before a failed start is tried
+	// again. The default is 250 ms.
+	MetadataMin time.Duration
 }
 
 // Request is how long an answer of brokers may take. It does not grow with a long session timeout.

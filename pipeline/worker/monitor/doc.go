@@ -11,5 +11,5 @@
 // is replaced and never changed. The fields of Watch say which of them the lock does not cover.
 //
 // A Monitor has the watches, and updates the problems that no pipeline can report itself: a worker that hangs
-// (tick.go), and a reload that was rejected (rejection.go). kafka.Monitor is its public face.
+// (tick.go), and a reload that was rejected (rejection.go).
 package monitor

@@ -29,7 +29,16 @@ func (cfg Config) BackfillGroup(plan *planner.Plan) string {
 	return groupname.OfBackfill(cfg.Group, plan.Spec.Identity())
 }
 
-// Backfill implements kafka.Backfill. It runs the window sizes of the plans one after the other.
+// Backfill recomputes past windows from the records that the source topics still have, as "aggrun backfill" does. It
+// can run while the pipelines are live: it uses consumer groups of its own, and only reads the offsets of the live
+// groups. In a live sink topic, it writes only windows that the live pipeline has already committed. If a backfill is
+// interrupted, the same call writes the remaining results.
+//
+// The plans run one after the other, and a plan that reads the results of another runs after it. Each rollup runs as a
+// plan of its own. Backfill returns a report for each that has finished, and an error that joins those of the others.
+// If ctx is done, it returns ctx.Err().
+//
+// The relevant fields of cfg are the connections, Group, Writers, Log, Timing and CompleteFrom.
 func Backfill(ctx context.Context, cfg Config, plans []*planner.Plan, request backfill.Request) (reports []backfill.Report, err error) {
 	if err := request.Check(); err != nil {
 		return nil, err

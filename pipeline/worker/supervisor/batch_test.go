@@ -18,10 +18,11 @@ import (
 	"github.com/aggrun/aggrun/pipeline/broker/memory"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -219,7 +220,7 @@ func badBatches() map[string][]byte {
 
 // backfillAround backfills the minutes of a topic that has a record for each second from an hour ago, and a bad batch
 // after some of them. It fails the test if the backfill does not end by itself.
-func backfillAround(t *testing.T, recordsBefore int, bad []byte, request kafka.BackfillRequest) ([]kafka.BackfillReport, error) {
+func backfillAround(t *testing.T, recordsBefore int, bad []byte, request backfill.Request) ([]backfill.Report, error) {
 	t.Helper()
 	w := world.New(t, 14, map[string]int32{"a": 1})
 	w.PutEvery("a", time.Now().Add(-time.Hour), time.Second, recordsBefore)
@@ -228,8 +229,8 @@ func backfillAround(t *testing.T, recordsBefore int, bad []byte, request kafka.B
 	plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: a, format: json}, window: 1m, aggregates: {n: count()}}}")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	request.Mode = kafka.BackfillOverwrite
-	reports, err := kafka.Backfill(ctx, program.Config(w, ""), []*planner.Plan{plan}, request)
+	request.Mode = backfill.Overwrite
+	reports, err := supervisor.Backfill(ctx, program.Config(w, ""), []*planner.Plan{plan}, request)
 	if ctx.Err() != nil {
 		t.Fatalf("the backfill has not ended by itself: %v", err)
 	}
@@ -240,7 +241,7 @@ func TestBackfillFailsAtABadBatch(t *testing.T) {
 	for want, bad := range badBatches() {
 		for _, offset := range []int{20, 1700} {
 			t.Run(fmt.Sprint(want, " at ", offset), world.Virtually(func(t *testing.T) {
-				_, err := backfillAround(t, offset, bad, kafka.BackfillRequest{To: time.Now()})
+				_, err := backfillAround(t, offset, bad, backfill.Request{To: time.Now()})
 				if err == nil || !strings.Contains(err.Error(), want) {
 					t.Errorf("got %v", err)
 				}
@@ -253,7 +254,7 @@ func TestBackfillFailsAtABadBatch(t *testing.T) {
 func TestBackfillEndsBeforeABadBatch(t *testing.T) {
 	for name, bad := range badBatches() {
 		t.Run(name, world.Virtually(func(t *testing.T) {
-			request := kafka.BackfillRequest{To: time.Now().Add(-55 * time.Minute), Lateness: time.Minute}
+			request := backfill.Request{To: time.Now().Add(-55 * time.Minute), Lateness: time.Minute}
 			reports, err := backfillAround(t, 1700, bad, request)
 			if err != nil || reports[0].Written != 5 {
 				t.Errorf("got %+v and %v, want 5 results", reports, err)

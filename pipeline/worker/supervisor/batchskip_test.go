@@ -8,9 +8,9 @@ import (
 
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -145,7 +145,7 @@ func TestBackfillStepsOverABatchBeforeItsRange(t *testing.T) {
 		appendBatch(w, stream.Partition{Topic: "a"}, zeroBatch(cluster.MaxBatch+1))
 		w.PutEvery("a", first.Add(30*time.Minute), 10*time.Second, 900)
 
-		request := kafka.BackfillRequest{From: first.Add(90 * time.Minute), To: first.Add(100 * time.Minute), Mode: kafka.BackfillOverwrite}
+		request := backfill.Request{From: first.Add(90 * time.Minute), To: first.Add(100 * time.Minute), Mode: backfill.Overwrite}
 		_, _, err := program.Backfill(w, batchSpec("unique: {by: t, within: 2d}", minuteCounts), request)
 		w.WantLog(fmt.Sprint(err), "add a/0/180 to source.dismiss")
 

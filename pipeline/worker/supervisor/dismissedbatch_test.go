@@ -6,11 +6,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/pipeline/command/audit"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 )
 
 const dismissal = "dismiss: t-bad/0/10, "
@@ -37,7 +38,7 @@ func TestDismissedBatchCostsOnlyItsRecords(t *testing.T) {
 			p = program.LaunchSpec(w.World, troubledSpec(c.source, c.settings))
 			w.play(140, 160, "t-bad")
 			w.WantLog(p.ProblemsOf("p"), "To go on without its 3 records, add t-bad/0/10 to source.dismiss")
-			_, _, err := program.Backfill(w.World, troubledSpec(c.source, c.settings), kafka.BackfillRequest{From: w.start, Mode: kafka.BackfillOverwrite})
+			_, _, err := program.Backfill(w.World, troubledSpec(c.source, c.settings), backfill.Request{From: w.start, Mode: backfill.Overwrite})
 			w.WantLog(fmt.Sprint(err), "add t-bad/0/10 to source.dismiss")
 			_ = p.Stop()
 
@@ -62,12 +63,12 @@ func (w *troubled) wantAgreement(text, want string) {
 	time.Sleep(10 * time.Minute)
 	summary, log := program.Audit(w.World, text, w.start, w.start.Add(6*time.Minute))
 	wantOnlyEqual(w.T, summary, len(strings.Fields(want)), log)
-	program.MustBackfill(w.World, strings.Replace(text, "out-", "out-again-", 1), kafka.BackfillRequest{From: w.start})
+	program.MustBackfill(w.World, strings.Replace(text, "out-", "out-again-", 1), backfill.Request{From: w.start})
 	w.wantResults("again-t-bad", want)
 }
 
 // wantOnlyEqual checks that an audit has found a number of results, which are all equal.
-func wantOnlyEqual(t *testing.T, summary *auditapi.Summary, want int, log string) {
+func wantOnlyEqual(t *testing.T, summary *audit.Summary, want int, log string) {
 	t.Helper()
 	var equal, others int64
 	for _, sink := range summary.Sizes[0].Sinks {
@@ -230,7 +231,7 @@ func TestDismissedBatchInTheSourceOfASecondStage(t *testing.T) {
 		w.wantResults("total", want)
 
 		again := strings.Replace(fmt.Sprintf(second, "dismiss: "+position), "out-", "out-again-", 1)
-		program.MustBackfill(w.World, again, kafka.BackfillRequest{From: w.start}, func(c *kafka.Config) { c.CompleteFrom = &w.start })
+		program.MustBackfill(w.World, again, backfill.Request{From: w.start}, func(c *kafka.Config) { c.CompleteFrom = &w.start })
 		w.wantResults("again-total", want)
 	})
 }

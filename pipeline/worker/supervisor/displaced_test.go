@@ -10,6 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
 )
 
 // Two teams have given their pipelines the same name. A rollout differs in that the new version reads some of the topics.
@@ -21,7 +22,7 @@ func TestDisplacedByPipelineWithOtherTopics(t *testing.T) {
 				plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: "+topics+", format: json}, window: 1m, operations: sum}}")
 				return program.Launch(w, func(c *kafka.Config) {
 					c.Instance = instance
-					c.Timing = kafka.Timing{}
+					c.Timing = member.Timing{}
 					c.Registries = nil
 				}, plan)
 			}

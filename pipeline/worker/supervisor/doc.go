@@ -1,6 +1,5 @@
 // Package supervisor keeps the pipelines of a process running. It prepares each one, runs its memberships of the
-// consumer group, starts it again after errors, and replaces it at a reload. Package pipeline/kafka is its public face,
-// and documents the settings.
+// consumer group, starts it again after errors, and replaces it at a reload. Begin with Run and its Config.
 //
 // # The life of a pipeline
 //

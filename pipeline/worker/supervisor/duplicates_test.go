@@ -14,6 +14,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
 )
 
 // One producer with a faulty id joins healthy ones, whose retries get new timestamps. The worker has read three hours of
@@ -44,7 +45,7 @@ func TestFaultyIDsAreProblems(t *testing.T) {
 			}
 
 			cfg := program.Config(w, "w")
-			cfg.Timing = kafka.Timing{}
+			cfg.Timing = member.Timing{}
 			var running sync.WaitGroup
 			defer running.Wait()
 			ctx, cancel := context.WithCancel(t.Context())

@@ -46,7 +46,7 @@ func (m *running) hasEnded() bool {
 }
 
 // runFleet runs the plans side by side, and applies reloads, until all have ended.
-func runFleet[R ~Reload](ctx context.Context, cfg Config, plans []*planner.Plan, reloads <-chan R) ([]Report, error) {
+func runFleet(ctx context.Context, cfg Config, plans []*planner.Plan) ([]Report, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	cfg.reloaded = &atomic.Pointer[[]*planner.Plan]{}
@@ -56,12 +56,12 @@ func runFleet[R ~Reload](ctx context.Context, cfg Config, plans []*planner.Plan,
 	}
 	var order runOrder
 	if cfg.UntilEnd {
-		reloads, order = nil, f.order
+		order = f.order
 	}
 	for _, m := range f.order {
 		f.members[m.plan.Spec.Identity()] = f.start(ctx, m, order)
 	}
-	serve(ctx, f, reloads)
+	f.serve(ctx)
 	reports, errs := make([]Report, len(f.order)), make([]error, len(f.order))
 	for i, m := range f.order {
 		reports[i], errs[i] = m.report, Named(m.plan, cmp.Or(m.err, m.shortfall))
@@ -70,16 +70,19 @@ func runFleet[R ~Reload](ctx context.Context, cfg Config, plans []*planner.Plan,
 }
 
 // serve applies reloads until all members have ended.
-func serve[R ~Reload](ctx context.Context, f *fleet, reloads <-chan R) {
+func (f *fleet) serve(ctx context.Context) {
+	reloads := f.cfg.Reloads
+	if f.cfg.UntilEnd {
+		reloads = nil
+	}
 	for f.isAtWork() {
 		select {
 		case <-f.ended:
-		case received, open := <-reloads:
+		case r, open := <-reloads:
 			if !open {
 				reloads = nil
 				continue
 			}
-			r := Reload(received)
 			r.Done(f.reload(ctx, r))
 		}
 	}

@@ -17,6 +17,9 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -61,7 +64,7 @@ func (w *twoStages) putClicks(partition int32, from, to int) {
 func (w *twoStages) live(c *kafka.Config) {
 	c.Registries = nil
 	c.Writers = []*planner.Plan{w.parts, w.whole}
-	c.Timing = kafka.Timing{}
+	c.Timing = member.Timing{}
 }
 
 // runToEnd runs some of the stages under --until-end, and returns the log.
@@ -191,7 +194,7 @@ func TestReloadRemovesTheFirstStage(t *testing.T) {
 		w.putClicks(0, 0, 100)
 		w.putClicks(1, 0, 10)
 		w.runToEnd(false, w.parts)
-		reloads := make(chan kafka.Reload)
+		reloads := make(chan supervisor.Reload)
 		second := program.Launch(w.World, func(c *kafka.Config) {
 			w.live(c)
 			c.Reloads = reloads
@@ -201,7 +204,7 @@ func TestReloadRemovesTheFirstStage(t *testing.T) {
 		w.wantTotal(9, 18)
 
 		outcome := make(chan error, 1)
-		reloads <- kafka.Reload{Plans: []*planner.Plan{w.whole}, Done: func(err error) { outcome <- err }}
+		reloads <- supervisor.Reload{Plans: []*planner.Plan{w.whole}, Done: func(err error) { outcome <- err }}
 		if err := <-outcome; err != nil {
 			t.Fatal(err)
 		}
@@ -222,8 +225,8 @@ func TestSecondStageStreamsThroughABackfilledHistory(t *testing.T) {
 		w.putClicks(1, 0, 100)
 		cfg := program.Config(w.World, "backfill")
 		w.live(&cfg)
-		history := kafka.BackfillRequest{From: w.yesterday, To: w.yesterday.Add(50_000 * time.Second), Mode: kafka.BackfillOnlyMissing}
-		if _, err := kafka.Backfill(t.Context(), cfg, []*planner.Plan{w.parts}, history); err != nil {
+		history := backfill.Request{From: w.yesterday, To: w.yesterday.Add(50_000 * time.Second), Mode: backfill.OnlyMissing}
+		if _, err := supervisor.Backfill(t.Context(), cfg, []*planner.Plan{w.parts}, history); err != nil {
 			t.Fatal(err)
 		}
 		first := program.Launch(w.World, func(c *kafka.Config) {

@@ -25,8 +25,8 @@ import (
 
 // This file checks plans against a cluster without running them.
 
-// Inspector runs the checks of a start, without joining a consumer group or writing anything. kafka.Inspector documents
-// the methods that it forwards. A copy with another Config shares the connections.
+// Inspector runs the checks of a start, without joining a consumer group or writing anything. A copy
+// with another Config shares the connections.
 type Inspector struct {
 	Config Config // with its defaults
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -68,7 +69,7 @@ func (c severable) Write(b []byte) (int, error) {
 func launchBusy(w *world.World, instance string, plan *planner.Plan, options ...kgo.Opt) *program.Process {
 	p := program.Launch(w, func(c *kafka.Config) {
 		c.Instance = instance
-		c.Timing = kafka.Timing{}
+		c.Timing = member.Timing{}
 		c.Options = append(c.Options, options...)
 	}, plan)
 	feedForSeconds(w, 15)

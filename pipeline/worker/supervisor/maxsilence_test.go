@@ -19,13 +19,14 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
 	"github.com/aggrun/aggrun/pipeline/worker/member"
+	"github.com/aggrun/aggrun/pipeline/worker/monitor"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // watchedWorker is a worker that runs in virtual time until its test ends.
 type watchedWorker struct {
 	*world.World
-	monitor *kafka.Monitor
+	monitor *monitor.Monitor
 	board   *atomic.Pointer[problems.Board] // is set once the worker has joined its group
 }
 
@@ -33,7 +34,7 @@ type watchedWorker struct {
 func startWatched(w *world.World, settings string) watchedWorker {
 	plan := testkit.Parsed(w.T, `pipelines: {p: {source: {topics: "dome*", format: json, fields: x`+settings+`}, window: 1m, idle: off, operations: sum}}`)
 	cfg := program.Config(w, "w")
-	cfg.Timing = kafka.Timing{}
+	cfg.Timing = member.Timing{}
 	var board atomic.Pointer[problems.Board]
 	cfg.Between = func(c engine.Client) engine.Client {
 		board.Store(c.(*member.Membership).Problems)

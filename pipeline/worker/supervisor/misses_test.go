@@ -15,6 +15,9 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 // meterSource returns the setting of a source with a lookup m, whose only key is a.
@@ -53,7 +56,7 @@ func TestLookupWarningsOfBackfillAndStart(t *testing.T) {
 		w.PutTexts("meter", 0, world.April, `{"id":"a","x":1}`, `{"id":"b","x":1}`)
 		log := program.MustRun(w, strings.Replace(text, "m.factor", "x", 1))
 		w.WantLog(log, "no column of lookup m is used")
-		log = program.MustBackfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite})
+		log = program.MustBackfill(w, text, backfill.Request{Mode: backfill.Overwrite})
 		w.WantLog(log, "Lookup m found no row")
 		w.WantNoLog(log, "no column of lookup")
 	})
@@ -74,7 +77,7 @@ func TestBackfillCountsNoMissesForHiddenRecords(t *testing.T) {
 		w.PutTexts("meter", 0, world.April.Add(2*world.Day), `{"id":"a"}`, `[{"id":"a"},{"id":"a"}]`)
 		w.PutTexts("meter", 0, world.April, `{"id":"b"}`)
 		program.MustRun(w, text)
-		log := program.MustBackfill(w, text, kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, To: world.April.Truncate(world.Day).Add(world.Day)})
+		log := program.MustBackfill(w, text, backfill.Request{Mode: backfill.Overwrite, To: world.April.Truncate(world.Day).Add(world.Day)})
 		w.WantLog(log, "for 1 record, with the key")
 		w.WantNoLog(log, "before its first")
 	})
@@ -108,7 +111,7 @@ func wantMessages(w *world.World, p *program.Process, code finding.Code, phrases
 	}
 }
 
-func withUsualTiming(c *kafka.Config) { c.Timing = kafka.Timing{} }
+func withUsualTiming(c *kafka.Config) { c.Timing = member.Timing{} }
 
 func TestLookupMissesStayWhileTheirWindowIsOpen(t *testing.T) {
 	const rest = "window: 1m, rollups: [1h], aggregates: {cost: sum(x * m.price)}"
@@ -125,8 +128,8 @@ func TestLookupMissesStayWhileTheirWindowIsOpen(t *testing.T) {
 		}
 		p.Stop()
 
-		reloads := make(chan kafka.Reload)
-		p = program.Launch(w, func(c *kafka.Config) { c.Timing, c.Reloads = kafka.Timing{}, reloads }, broken)
+		reloads := make(chan supervisor.Reload)
+		p = program.Launch(w, func(c *kafka.Config) { c.Timing, c.Reloads = member.Timing{}, reloads }, broken)
 		defer p.Stop()
 		time.Sleep(7 * time.Minute)
 		if !strings.Contains(fmt.Sprint(p.State("p").Problems), string(finding.LookupMisses)) {
@@ -135,7 +138,7 @@ func TestLookupMissesStayWhileTheirWindowIsOpen(t *testing.T) {
 
 		reload := func(plan *planner.Plan) {
 			outcome := make(chan error, 1)
-			reloads <- kafka.Reload{Plans: []*planner.Plan{plan}, Done: func(err error) { outcome <- err }}
+			reloads <- supervisor.Reload{Plans: []*planner.Plan{plan}, Done: func(err error) { outcome <- err }}
 			if err := <-outcome; err != nil {
 				t.Error(err)
 			}
@@ -171,8 +174,8 @@ func TestReloadDoesNotClearMissesOfAWrittenWindow(t *testing.T) {
 	unrelated := pricedBy(t, "a,1", "window: {size: 10s, grace: 1s}, idle: 10s, aggregates: {cost: sum(m.price), most: max(m.price)}")
 	world.InVirtualTime(t, func(t *testing.T) {
 		w := world.New(t, 1, map[string]int32{"meter": 1})
-		reloads := make(chan kafka.Reload)
-		p := program.Launch(w, func(c *kafka.Config) { c.Timing, c.Reloads = kafka.Timing{}, reloads }, plan)
+		reloads := make(chan supervisor.Reload)
+		p := program.Launch(w, func(c *kafka.Config) { c.Timing, c.Reloads = member.Timing{}, reloads }, plan)
 		defer p.Stop()
 		// The window has the warning a moment before the miss is committed. That must not pass for a second problem.
 		for range 10 {
@@ -181,7 +184,7 @@ func TestReloadDoesNotClearMissesOfAWrittenWindow(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		wantMessages(w, p, finding.LookupMisses, `with the key "b"`)
-		reloads <- kafka.Reload{Plans: []*planner.Plan{unrelated}, Done: func(err error) {
+		reloads <- supervisor.Reload{Plans: []*planner.Plan{unrelated}, Done: func(err error) {
 			if err != nil {
 				t.Error(err)
 			}

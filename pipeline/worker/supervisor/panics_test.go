@@ -13,6 +13,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 // trap is a log that panics in the goroutine that writes a certain line for the pipeline bad.
@@ -72,11 +73,11 @@ func TestPanicStopsOnlyItsPipeline(t *testing.T) {
 }
 
 func TestPanicInCheckRejectsReload(t *testing.T) {
-	w, reloads, done := world.New(t, 1, map[string]int32{"good": 1, "bad": 1}), make(chan kafka.Reload), make(chan error)
+	w, reloads, done := world.New(t, 1, map[string]int32{"good": 1, "bad": 1}), make(chan supervisor.Reload), make(chan error)
 	good, bad := timedPlan(t, "good"), timedPlan(t, "bad")
 	bad.Spec.Sources = nil // no longer what was compiled
 	p := program.Launch(w, func(cfg *kafka.Config) { cfg.Reloads = reloads }, good)
-	reloads <- kafka.Reload{Plans: []*planner.Plan{good, bad}, Done: func(err error) { done <- err }}
+	reloads <- supervisor.Reload{Plans: []*planner.Plan{good, bad}, Done: func(err error) { done <- err }}
 	if err := <-done; err == nil || !strings.Contains(err.Error(), "pipeline bad: panic: ") || p.Log.Count("stack=") != 1 {
 		t.Errorf("the reload gives %v; want the panic, with its stack in the log", err)
 	}

@@ -18,6 +18,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -201,7 +203,7 @@ func TestDamagedHeaderPausesOnlyItsShard(t *testing.T) {
 			w.wantResults("t-good", "6 6 6")
 			w.wantPaused(p, "topic t-bad, partition 0, offset 10: the header", "cannot be dismissed")
 			_ = p.Stop()
-			_, _, err := program.Backfill(w.World, strings.Replace(text, "out-", "out-again-", 1), kafka.BackfillRequest{From: w.start})
+			_, _, err := program.Backfill(w.World, strings.Replace(text, "out-", "out-again-", 1), backfill.Request{From: w.start})
 			w.WantLog(fmt.Sprint(err), "cannot be dismissed")
 
 			w.damages.Store(false)
@@ -381,7 +383,7 @@ func TestSecondStageWaitsForAPausedShard(t *testing.T) {
 		const second = "pipelines: {q: {source: {topics: [out-t-good, out-t-bad], format: json}, sink: out-total, window: 1m, aggregates: {n: sum(n)}}}"
 		w := newTroubled(t)
 		live := func(c *kafka.Config) {
-			c.Timing = kafka.Timing{}
+			c.Timing = member.Timing{}
 			c.Registries = nil
 		}
 		p := program.Launch(w.World, live, testkit.Parsed(t, troubledSpec("", countPerMinute)), testkit.Parsed(t, second))

@@ -14,6 +14,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
 )
 
 // A healthy pipeline meets a fault in one partition, which has to become its only problem, and clear after the repair.
@@ -35,7 +36,7 @@ func TestProblemsAppearAndClear(t *testing.T) {
 		t.Run(want[:20], world.Virtually(func(t *testing.T) {
 			w := world.New(t, 1, map[string]int32{"dome": 2})
 			cfg := program.Config(w, "w")
-			cfg.Timing = kafka.Timing{}
+			cfg.Timing = member.Timing{}
 			var running sync.WaitGroup
 			defer running.Wait()
 			ctx, cancel := context.WithCancel(t.Context())

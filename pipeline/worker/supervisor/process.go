@@ -15,17 +15,29 @@ import (
 
 // This file runs the pipelines of a process, together with what watches over all of them.
 
-// Report is what this process has committed for one pipeline. It has the fields of kafka.Report.
+// Report summarizes what this process has committed for one pipeline during a [Run]. It does not include the work of
+// other members of the consumer group.
 type Report struct {
+	// Pipeline is the name of the pipeline.
 	Pipeline string
-	Counts   map[stream.Partition]engine.Counts
-	Results  int64
-	Last     time.Time
+	// Counts has, for each source partition, how many records were aggregated, filtered, late and so on. If the
+	// pipeline has rollups, these are the outcomes for the window size in window.
+	Counts map[stream.Partition]engine.Counts
+	// Results is the number of results that were committed to sink topics.
+	Results int64
+	// Last is the time at which the last commit was acknowledged, or zero if there was none.
+	Last time.Time
 }
 
-// Run implements kafka.Run. It takes the caller's own type of reload, because a goroutine that converted them would
-// accept a reload before the fleet is ready for it, and might never answer. reloads may be nil.
-func Run[R ~Reload](ctx context.Context, cfg Config, plans []*planner.Plan, reloads <-chan R) ([]Report, error) {
+// Run runs the plans concurrently. It blocks until ctx is done, until all pipelines have stopped or, if cfg.UntilEnd is
+// set, until all have finished. Cancelling ctx is the normal way to shut down, and is not an error.
+//
+// A failure of one pipeline does not affect the others, unless cfg.OnStop is [OnStopExit]. The returned error joins the
+// errors of all pipelines that failed.
+//
+// Run returns one report for each plan, in the order of plans, even if there is an error. After a [Reload], the reports
+// are those of the reloaded plans.
+func Run(ctx context.Context, cfg Config, plans []*planner.Plan) ([]Report, error) {
 	cfg = cfg.withDefaults(plans)
 	var err error
 	if cfg.common, err = newShared(cfg); err != nil {
@@ -55,7 +67,7 @@ func Run[R ~Reload](ctx context.Context, cfg Config, plans []*planner.Plan, relo
 		return make([]Report, len(plans)), err
 	}
 	ticking.Go(func() { newBrokerWatcher(cfg).run(ctx) })
-	return runFleet(ctx, cfg, plans, reloads)
+	return runFleet(ctx, cfg, plans)
 }
 
 // reportsOf returns the reports of plans that have not run.

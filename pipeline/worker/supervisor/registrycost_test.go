@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/inquiry"
 	"github.com/aggrun/aggrun/internal/tools/testsize"
+	"github.com/aggrun/aggrun/pipeline/command/plan"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/format/avro"
 	"github.com/aggrun/aggrun/pipeline/kafka"
@@ -24,6 +24,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -133,7 +135,7 @@ type observatory struct {
 	*world.World
 	sources, sinks *countedRegistry
 	names          []string
-	reloads        chan kafka.Reload
+	reloads        chan supervisor.Reload
 }
 
 const observatorySpec = `pipelines: {p: {source: "src-*", window: {size: 1s, grace: 1s}, idle: 10s, rollups: 1m, operations: [%s]}}`
@@ -152,7 +154,7 @@ func deviceSchema(numbers ...string) string {
 }
 
 func newObservatory(t *testing.T, topics int) *observatory {
-	o := &observatory{World: world.New(t, 1, nil), sources: newCountedRegistry(), sinks: newCountedRegistry(), reloads: make(chan kafka.Reload)}
+	o := &observatory{World: world.New(t, 1, nil), sources: newCountedRegistry(), sinks: newCountedRegistry(), reloads: make(chan supervisor.Reload)}
 	o.Source, o.Sink = world.ServerFor(t, o.sources), world.ServerFor(t, o.sinks)
 	for i := range topics {
 		name, own := fmt.Sprintf("src-%04d", i), fmt.Sprint("own", i)
@@ -193,7 +195,7 @@ func withEmptyString(numbers []byte) []byte { return slices.Insert(numbers, 5, 0
 func (o *observatory) run(operations string) *program.Process {
 	o.T.Helper()
 	p := program.Launch(o.World, func(cfg *kafka.Config) {
-		cfg.Timing = kafka.Timing{}
+		cfg.Timing = member.Timing{}
 		cfg.Reloads = o.reloads
 	}, observatoryPlan(o.T, operations))
 	o.T.Cleanup(func() {
@@ -218,15 +220,15 @@ func (o *observatory) awaitReading(p *program.Process) {
 
 func (o *observatory) reload(operations string) error {
 	done := make(chan error)
-	o.reloads <- kafka.Reload{Plans: []*planner.Plan{observatoryPlan(o.T, operations)}, Done: func(err error) { done <- err }}
+	o.reloads <- supervisor.Reload{Plans: []*planner.Plan{observatoryPlan(o.T, operations)}, Done: func(err error) { done <- err }}
 	return <-done
 }
 
 func (o *observatory) preview(operations string) error {
 	plans, base := []*planner.Plan{observatoryPlan(o.T, operations)}, []*planner.Plan{observatoryPlan(o.T, "sum")}
 	cfg := program.Config(o.World, "plan")
-	cfg.Timing = kafka.Timing{}
-	_, err := kafka.Preview(o.T.Context(), cfg, plans, base, planapi.Options{Based: true})
+	cfg.Timing = member.Timing{}
+	_, err := plan.Preview(o.T.Context(), cfg, plans, base, plan.Options{Based: true})
 	return err
 }
 
@@ -383,7 +385,7 @@ func (o *observatory) plansOf(size, readers int, operations string) (all []*plan
 // runPlans starts a worker with the default timing, and gives it time to start its pipelines.
 func (o *observatory) runPlans(plans []*planner.Plan) *program.Process {
 	p := program.Launch(o.World, func(cfg *kafka.Config) {
-		cfg.Timing = kafka.Timing{}
+		cfg.Timing = member.Timing{}
 		cfg.Reloads = o.reloads
 	}, plans...)
 	time.Sleep(20 * time.Second)
@@ -393,7 +395,7 @@ func (o *observatory) runPlans(plans []*planner.Plan) *program.Process {
 // reloadPlans returns the outcome of a reload, or an error of its own if there is none in time.
 func (o *observatory) reloadPlans(plans []*planner.Plan, within time.Duration) error {
 	done := make(chan error, 1)
-	o.reloads <- kafka.Reload{Plans: plans, Done: func(err error) { done <- err }}
+	o.reloads <- supervisor.Reload{Plans: plans, Done: func(err error) { done <- err }}
 	select {
 	case err := <-done:
 		return err
@@ -449,14 +451,14 @@ func TestReloadThatWaitsForConnections(t *testing.T) {
 				return all
 			}
 			p := program.Launch(o.World, func(cfg *kafka.Config) {
-				cfg.Timing = kafka.Timing{}
+				cfg.Timing = member.Timing{}
 				cfg.Reloads = o.reloads
 			}, plans("sum")...)
 			time.Sleep(20 * time.Second)
 			o.sources.slow(7 * time.Second)
 			o.sinks.slow(7 * time.Second)
 			done := make(chan error)
-			o.reloads <- kafka.Reload{Plans: plans("sum, max"), Done: func(err error) { done <- err }}
+			o.reloads <- supervisor.Reload{Plans: plans("sum, max"), Done: func(err error) { done <- err }}
 			if err := <-done; err != nil {
 				t.Error(err)
 			}
@@ -498,8 +500,8 @@ func TestCheckWithSlowBrokers(t *testing.T) {
 		must(o.World, o.run("sum").Stop())
 		plans := []*planner.Plan{observatoryPlan(t, "sum, max")}
 		cfg := program.Config(o.World, "check")
-		cfg.Timing = kafka.Timing{}
-		in, err := kafka.Inspect(t.Context(), cfg, plans)
+		cfg.Timing = member.Timing{}
+		in, err := supervisor.Inspect(t.Context(), cfg, plans)
 		must(o.World, err)
 		defer in.Close()
 		o.Fake.ControlKey(kmsg.ListOffsets.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
@@ -521,10 +523,9 @@ func TestPlanWithASlowRegistry(t *testing.T) {
 		o := newObservatory(t, 100)
 		o.sources.slow(9 * time.Second)
 		o.sinks.slow(9 * time.Second)
-		const previewLimit = 5 * time.Minute // as kafka.Preview documents it
 		began := time.Now()
 		must(o.World, o.preview("sum"))
-		if took := time.Since(began); took <= previewLimit {
+		if took := time.Since(began); took <= plan.Patience {
 			t.Errorf("the plan took only %v, so this test shows nothing", took)
 		}
 	})

@@ -19,6 +19,9 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -91,8 +94,8 @@ func TestSinkRegistryComesBackEmpty(t *testing.T) {
 			}
 		}
 
-		request := kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, To: time.Now().Add(-30 * time.Second)}
-		_, err := kafka.Backfill(t.Context(), program.Config(o.World, ""), []*planner.Plan{observatoryPlan(t, "sum")}, request)
+		request := backfill.Request{Mode: backfill.Overwrite, To: time.Now().Add(-30 * time.Second)}
+		_, err := supervisor.Backfill(t.Context(), program.Config(o.World, ""), []*planner.Plan{observatoryPlan(t, "sum")}, request)
 		must(o.World, err)
 		if readable := o.readable(o.names[0]); slices.Contains(readable, false) {
 			t.Errorf("after the backfill, the results are readable as %v", readable)
@@ -328,7 +331,7 @@ func TestSourceRegistryUsesTheIDOfAKeyAgain(t *testing.T) {
 			must(o.World, o.Client.ProduceSync(t.Context(), r).FirstErr())
 			time.Sleep(2 * time.Minute)
 		}
-		p := program.Launch(o.World, func(cfg *kafka.Config) { cfg.Timing = kafka.Timing{} },
+		p := program.Launch(o.World, func(cfg *kafka.Config) { cfg.Timing = member.Timing{} },
 			testkit.Parsed(t, `pipelines: {p: {source: "src-*", window: 1s, operations: sum, group_by: $key.unit}}`))
 		send("unit")
 		o.sources.empty()

@@ -15,11 +15,22 @@ import (
 // This file replaces the plans of a Run while it runs. A changed pipeline is shut down and then started as it would be
 // in a new process, so a reload needs no delivery guarantees of its own.
 
-// Reload asks Run to continue with other plans. It is the underlying type of kafka.Reload, which documents it.
-type Reload = struct {
-	Plans   []*planner.Plan
+// Reload asks a [Run] to continue with other plans. Send it on Config.Reloads.
+//
+// Pipelines are matched by their ids. Added ones start, removed ones shut down, and changed ones restart. Unchanged
+// pipelines are not interrupted, but are started again if they had ended with an error.
+//
+// Added and changed pipelines are checked first, while the old ones keep running. If one of them could not start, the
+// entire reload is rejected, because its other parts may depend on that pipeline. For example, if a pipeline gets a new
+// id, the old one must not be removed unless the new one can run.
+type Reload struct {
+	// Plans lists all plans that are to run afterwards, including unchanged ones. It must not be empty.
+	Plans []*planner.Plan
+	// Writers replaces Config.Writers. If it is nil, Plans is used.
 	Writers []*planner.Plan
-	Done    func(error)
+	// Done is called with nil once the reload is applied, or with the reason why it was rejected. It must not be nil,
+	// and should return promptly, because it runs on the goroutine that called Run.
+	Done func(error)
 }
 
 func (f *fleet) reload(ctx context.Context, r Reload) error {

@@ -13,13 +13,15 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 // runsWithReloads starts a worker with a spec. reload gives it another one, and waits for a minute.
 func runsWithReloads(w *world.World, text string) (reload func(text string), stop func()) {
-	reloads := make(chan kafka.Reload)
+	reloads := make(chan supervisor.Reload)
 	cfg := program.Config(w, "w")
-	cfg.Timing = kafka.Timing{}
+	cfg.Timing = member.Timing{}
 	cfg.Reloads = reloads
 	w.Monitor = cfg.Monitor
 	plans := []*planner.Plan{testkit.Parsed(w.T, text)}
@@ -31,7 +33,7 @@ func runsWithReloads(w *world.World, text string) (reload func(text string), sto
 	}()
 	reload = func(text string) {
 		done := make(chan error)
-		reloads <- kafka.Reload{Plans: []*planner.Plan{testkit.Parsed(w.T, text)}, Done: func(err error) { done <- err }}
+		reloads <- supervisor.Reload{Plans: []*planner.Plan{testkit.Parsed(w.T, text)}, Done: func(err error) { done <- err }}
 		if err := <-done; err != nil {
 			w.T.Fatal(err)
 		}

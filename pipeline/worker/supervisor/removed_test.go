@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -25,7 +26,7 @@ import (
 func runsUnaware(w *world.World, text string) (stop func()) {
 	ctx, cancel := context.WithCancel(w.T.Context())
 	cfg := program.Config(w, "frozen")
-	cfg.Timing = kafka.Timing{Session: 270 * time.Second, Heartbeat: 90 * time.Second}
+	cfg.Timing = member.Timing{Session: 270 * time.Second, Heartbeat: 90 * time.Second}
 	plans := []*planner.Plan{testkit.Parsed(w.T, text)}
 	done := make(chan struct{})
 	go func() {

@@ -13,6 +13,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -115,7 +116,7 @@ func TestRevisionsAndBackfillsFitSmallRequests(t *testing.T) {
 		if n := len(w.InOrder("out-updates")); n != 2*groups {
 			t.Errorf("the updates topic has %d results, want a final and a revised one for each of %d groups", n, groups)
 		}
-		request := kafka.BackfillRequest{From: at.Add(-time.Hour), To: at.Add(time.Minute), Mode: kafka.BackfillOverwrite}
+		request := backfill.Request{From: at.Add(-time.Hour), To: at.Add(time.Minute), Mode: backfill.Overwrite}
 		report, log, err := program.Backfill(w, text, request, g.inFront(t))
 		if err != nil || report.Written != groups || g.closings.Load() > 0 {
 			t.Errorf("the backfill wrote %d results, %d connections were closed: %v\n%s", report.Written, g.closings.Load(), err, log)

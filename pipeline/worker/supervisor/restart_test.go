@@ -15,6 +15,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -79,21 +80,21 @@ func TestPermissionIsMissing(t *testing.T) {
 }
 
 func TestStoppedPipelineBesideAnother(t *testing.T) {
-	for _, on := range []kafka.OnStop{kafka.OnStopLivez, kafka.OnStopContinue, kafka.OnStopExit} {
+	for _, on := range []supervisor.OnStop{supervisor.OnStopLivez, supervisor.OnStopContinue, supervisor.OnStopExit} {
 		t.Run(string(on), func(t *testing.T) {
 			w := world.New(t, 1, world.FedTopics())
 			w.FeedAll(50, world.Sources...)
 			other := w.Plan(func(p *spec.Pipeline) { p.Name, p.Sources[0].Topics = "other", []string{"later"} })
 			p := program.Launch(w, func(c *kafka.Config) { c.OnStop = on }, w.Plan(nil), other)
 			w.Await("the pipeline stops", func() bool { return p.State("other").State == status.Stopped })
-			if on == kafka.OnStopExit {
+			if on == supervisor.OnStopExit {
 				w.Await("the process ends", p.HasEnded)
 				if err := p.Stop(); err == nil || !strings.Contains(err.Error(), "topic later does not exist") {
 					t.Errorf("got %v", err)
 				}
 				return
 			}
-			if w.CaughtUp(world.Sources...); p.State("other").Fatal != (on == kafka.OnStopLivez) {
+			if w.CaughtUp(world.Sources...); p.State("other").Fatal != (on == supervisor.OnStopLivez) {
 				t.Errorf("fatal: %v", p.State("other").Fatal)
 			}
 			w.Create("later", nil)

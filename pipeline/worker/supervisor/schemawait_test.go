@@ -18,6 +18,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
 	"github.com/twmb/franz-go/pkg/sr/srfake"
@@ -72,7 +73,7 @@ func newWaitingWorldWith(t *testing.T, text string) *waitingWorld {
 
 func (w *waitingWorld) startWorker(instance string) *program.Process {
 	return program.Launch(w.World, func(cfg *kafka.Config) {
-		cfg.Timing = kafka.Timing{}
+		cfg.Timing = member.Timing{}
 		cfg.Instance = instance
 	}, w.pipeline)
 }

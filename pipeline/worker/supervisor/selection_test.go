@@ -6,15 +6,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
-	"github.com/aggrun/aggrun/internal/commandapi/explainapi"
 	"github.com/aggrun/aggrun/internal/groupname"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/command/audit"
+	"github.com/aggrun/aggrun/pipeline/command/explain"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kadm"
 )
@@ -47,12 +49,12 @@ func TestOneTopicCostsTheSameAmongMany(t *testing.T) {
 	plans := []*planner.Plan{testkit.Parsed(t, text)}
 	commands := map[string]func(*testing.T, kafka.Config) (results int64, err error){
 		"audit": func(t *testing.T, cfg kafka.Config) (int64, error) {
-			summary, err := kafka.Audit(t.Context(), cfg, plans, auditapi.Options{
+			summary, err := audit.Run(t.Context(), cfg, plans, audit.Options{
 				Topics:   []string{"site-003"},
 				Selects:  func(spec.Window) bool { return true },
 				Allows:   func(string, string) bool { return false },
 				Progress: func(string, string, int64, int64) {},
-				Report:   func(r *auditapi.Result) error { return fmt.Errorf("unexpected finding: %+v", r) },
+				Report:   func(r *audit.Result) error { return fmt.Errorf("unexpected finding: %+v", r) },
 			})
 			if err != nil {
 				return 0, err
@@ -60,14 +62,14 @@ func TestOneTopicCostsTheSameAmongMany(t *testing.T) {
 			return summary.Sizes[0].Sinks[0].Equal, nil
 		},
 		"backfill": func(t *testing.T, cfg kafka.Config) (int64, error) {
-			reports, err := kafka.Backfill(t.Context(), cfg, plans, kafka.BackfillRequest{To: world.OnApril(1, 2), Mode: kafka.BackfillOverwrite, Topics: []string{"site-004"}})
+			reports, err := supervisor.Backfill(t.Context(), cfg, plans, backfill.Request{To: world.OnApril(1, 2), Mode: backfill.Overwrite, Topics: []string{"site-004"}})
 			if err != nil {
 				return 0, err
 			}
 			return reports[0].Written, nil
 		},
 		"explain": func(t *testing.T, cfg kafka.Config) (int64, error) {
-			report, err := kafka.Explain(t.Context(), cfg, plans[0], explainapi.Options{
+			report, err := explain.Run(t.Context(), cfg, plans[0], explain.Options{
 				At:       world.OnApril(1, 0),
 				For:      []string{"$topic=site-005"},
 				Row:      func([]string, []any) error { return nil },
@@ -114,7 +116,7 @@ func TestSelectedTopicLacksAField(t *testing.T) {
 		}
 		putReading(w, 0, world.OnApril(1, 0))
 		withRegistries := func(cfg *kafka.Config) { cfg.Registries = program.Config(w, "").Registries }
-		request := kafka.BackfillRequest{Mode: kafka.BackfillOverwrite, Topics: []string{"site-000"}}
+		request := backfill.Request{Mode: backfill.Overwrite, Topics: []string{"site-000"}}
 		w.WantNoLog(program.WantBackfill(w, naming("own1"), request, 1, 0, withRegistries), "own1")
 		report, _, err := program.Backfill(w, naming("typo"), request, withRegistries)
 		if err == nil || !strings.Contains(err.Error(), "typo") || report.Written > 0 {

@@ -12,6 +12,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/monitor"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -28,13 +29,13 @@ func TestSmallPipelinesSpread(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 3)
-	var monitors []*kafka.Monitor
+	var monitors []*monitor.Monitor
 	for n := range 3 {
 		cfg := program.Config(w, fmt.Sprint("w", n))
 		monitors = append(monitors, cfg.Monitor)
 		go func() { _, err := kafka.Run(ctx, cfg, plans); ended <- err }()
 		w.Await(fmt.Sprintf("%d workers have %d pipelines each", n+1, 6/(n+1)), func() bool {
-			return !slices.ContainsFunc(monitors, func(m *kafka.Monitor) bool { return reading(m) != 6/(n+1) })
+			return !slices.ContainsFunc(monitors, func(m *monitor.Monitor) bool { return reading(m) != 6/(n+1) })
 		})
 	}
 	cancel()
@@ -46,7 +47,7 @@ func TestSmallPipelinesSpread(t *testing.T) {
 }
 
 // reading counts the pipelines that a worker reads.
-func reading(m *kafka.Monitor) (n int) {
+func reading(m *monitor.Monitor) (n int) {
 	for _, p := range m.Pipelines() {
 		if p.State == status.Reading {
 			n++

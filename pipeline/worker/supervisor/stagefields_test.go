@@ -13,6 +13,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 // A second stage with a wrong field name runs, and has a problem for as long as the loaded first stage lacks the field.
@@ -27,9 +29,9 @@ func TestUnwrittenFieldIsAProblem(t *testing.T) {
 		stagesWriting := func(field string) []*planner.Plan {
 			return []*planner.Plan{second, testkit.Parsed(t, fmt.Sprintf(writer, field))}
 		}
-		reloads := make(chan kafka.Reload)
+		reloads := make(chan supervisor.Reload)
 		cfg := program.Config(w, "w")
-		cfg.Timing = kafka.Timing{}
+		cfg.Timing = member.Timing{}
 		cfg.Reloads = reloads
 		var running sync.WaitGroup
 		defer running.Wait()
@@ -54,7 +56,7 @@ func TestUnwrittenFieldIsAProblem(t *testing.T) {
 		}
 		reload := func(field string) {
 			done := make(chan error)
-			reloads <- kafka.Reload{Plans: stagesWriting(field), Done: func(err error) { done <- err }}
+			reloads <- supervisor.Reload{Plans: stagesWriting(field), Done: func(err error) { done <- err }}
 			if err := <-done; err != nil {
 				t.Fatal(err)
 			}

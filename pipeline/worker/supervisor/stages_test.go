@@ -11,6 +11,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 const (
@@ -61,8 +63,8 @@ func TestMaxLatenessCutsOffNoStage(t *testing.T) {
 		t.Helper()
 		ctx, cancel := context.WithTimeout(context.Background(), world.Patient)
 		defer cancel()
-		request := kafka.BackfillRequest{From: from, To: from.Add(time.Minute), Mode: kafka.BackfillOnlyMissing, Lateness: time.Hour}
-		reports, err := kafka.Backfill(ctx, program.Config(w, "w"), []*planner.Plan{testkit.Parsed(t, text)}, request)
+		request := backfill.Request{From: from, To: from.Add(time.Minute), Mode: backfill.OnlyMissing, Lateness: time.Hour}
+		reports, err := supervisor.Backfill(ctx, program.Config(w, "w"), []*planner.Plan{testkit.Parsed(t, text)}, request)
 		if err != nil || reports[0].Written != 1 {
 			t.Fatalf("%+v, %v; want one result", reports, err)
 		}

@@ -30,6 +30,6 @@ func newRun(cfg kafka.Config, plan *planner.Plan) (*supervisor.Steps, error) {
 	}, plan)
 }
 
-func withDefaults(t kafka.Timing) kafka.Timing {
-	return kafka.Timing(supervisor.WithDefaultTiming(member.Timing(t)))
+func withDefaults(t member.Timing) member.Timing {
+	return member.Timing(supervisor.WithDefaultTiming(member.Timing(t)))
 }

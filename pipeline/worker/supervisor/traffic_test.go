@@ -14,6 +14,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/member"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -71,7 +72,7 @@ func (c *trafficMeter) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _, 
 func runMetered(w *world.World, plans ...*planner.Plan) *trafficMeter {
 	meter := &trafficMeter{}
 	cfg := program.Config(w, "only")
-	cfg.Timing = kafka.Timing{}
+	cfg.Timing = member.Timing{}
 	cfg.Options = append(cfg.Options, kgo.WithHooks(meter))
 	ctx, stop := context.WithCancel(context.Background())
 	done := make(chan error, 1)

@@ -14,6 +14,8 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/backfill"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 // This file tests a spec without grace and idle: that a run with --until-end counts unsorted history, and that the
@@ -142,7 +144,7 @@ func TestUntilEndCountsUnsortedHistory(t *testing.T) {
 			program.MustRun(open, text)
 
 			backfilled := loaded()
-			program.MustBackfill(backfilled, text, kafka.BackfillRequest{From: historyDay, To: historyDay.Add(world.Day)})
+			program.MustBackfill(backfilled, text, backfill.Request{From: historyDay, To: historyDay.Add(world.Day)})
 			for _, sink := range sinks {
 				want := backfilled.Texts(sink)
 				closed.WantTexts(sink, want...)
@@ -153,7 +155,7 @@ func TestUntilEndCountsUnsortedHistory(t *testing.T) {
 }
 
 // backfillIn returns the request of the backfill that an error advises.
-func backfillIn(t *testing.T, err error) kafka.BackfillRequest {
+func backfillIn(t *testing.T, err error) backfill.Request {
 	t.Helper()
 	found := regexp.MustCompile("`aggrun backfill .*--from (\\S+) --to (\\S+) --overwrite`").FindStringSubmatch(fmt.Sprint(err))
 	if found == nil {
@@ -164,7 +166,7 @@ func backfillIn(t *testing.T, err error) kafka.BackfillRequest {
 	if errOfFrom != nil || errOfTo != nil {
 		t.Fatalf("the bounds cannot be read: %v", err)
 	}
-	return kafka.BackfillRequest{From: from, To: to, Mode: kafka.BackfillOverwrite}
+	return backfill.Request{From: from, To: to, Mode: backfill.Overwrite}
 }
 
 func TestASecondStageRunsAfterTheFirstHasDroppedALateRecord(t *testing.T) {
@@ -179,7 +181,7 @@ func TestASecondStageRunsAfterTheFirstHasDroppedALateRecord(t *testing.T) {
 		toTheEnd := func(c *kafka.Config) {
 			c.UntilEnd = true
 			c.CloseOpen = true
-			c.OnStop = kafka.OnStopExit
+			c.OnStop = supervisor.OnStopExit
 		}
 		backfillIn(t, <-program.Launch(w, toTheEnd, testkit.Parsed(t, first), testkit.Parsed(t, second)).Done)
 		wantCountsIn(w, "days", 1, 24)

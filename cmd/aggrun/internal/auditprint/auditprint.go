@@ -6,13 +6,13 @@ import (
 	"encoding/json"
 	"io"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
+	"github.com/aggrun/aggrun/pipeline/command/audit"
 )
 
 // Printer takes the results of an audit, and then its summary.
 type Printer interface {
-	Result(*auditapi.Result) error
-	Summary(*auditapi.Summary) error
+	Result(*audit.Result) error
+	Summary(*audit.Summary) error
 }
 
 // New returns the printer of a format, which is text or json.
@@ -27,8 +27,8 @@ func New(out io.Writer, format string) Printer {
 
 type jsonPrinter struct{ *json.Encoder }
 
-func (p jsonPrinter) Result(r *auditapi.Result) error { return p.Encode(r) }
+func (p jsonPrinter) Result(r *audit.Result) error { return p.Encode(r) }
 
-func (p jsonPrinter) Summary(s *auditapi.Summary) error {
-	return p.Encode(map[string]*auditapi.Summary{"summary": s})
+func (p jsonPrinter) Summary(s *audit.Summary) error {
+	return p.Encode(map[string]*audit.Summary{"summary": s})
 }

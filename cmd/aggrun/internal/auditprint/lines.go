@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/command/audit"
 )
 
 const (
@@ -17,7 +17,7 @@ const (
 )
 
 // lineOf describes a result. table is "" if none was compared.
-func lineOf(r *auditapi.Result, table string, zone *time.Location) string {
+func lineOf(r *audit.Result, table string, zone *time.Location) string {
 	parts := []string{periodText(r.Start, r.End, zone)}
 	var group []string
 	for _, v := range r.Group {
@@ -36,7 +36,7 @@ func periodText(start, end time.Time, zone *time.Location) string {
 	start = start.In(zone)
 	end = end.In(zone)
 	switch {
-	case !auditapi.BeginsDay(start) || !auditapi.BeginsDay(end):
+	case !audit.BeginsDay(start) || !audit.BeginsDay(end):
 		return start.Format(time.RFC3339Nano) + " to " + end.Format(time.RFC3339Nano)
 	case start.AddDate(0, 0, 1).Equal(end):
 		return start.Format(time.DateOnly)
@@ -47,15 +47,15 @@ func periodText(start, end time.Time, zone *time.Location) string {
 }
 
 // trustedText completes "the results".
-func trustedText(t auditapi.Trusted, zone *time.Location) string {
+func trustedText(t audit.Trusted, zone *time.Location) string {
 	place := "in " + t.Topic
 	switch {
 	case t.From.IsZero() && t.To.IsZero():
 		return place
 	case t.From.IsZero():
-		return place + " before " + auditapi.TimeText(t.To.In(zone))
+		return place + " before " + audit.TimeText(t.To.In(zone))
 	case t.To.IsZero():
-		return place + " from " + auditapi.TimeText(t.From.In(zone)) + " on"
+		return place + " from " + audit.TimeText(t.From.In(zone)) + " on"
 	}
 	return place + " of " + periodText(t.From, t.To, zone)
 }
@@ -63,17 +63,17 @@ func trustedText(t auditapi.Trusted, zone *time.Location) string {
 // side is one of the three places that may have a result.
 type side struct {
 	name   string
-	values map[string]string // as in auditapi.ByPath; nil if there is no result
+	values map[string]string // as in audit.ByPath; nil if there is no result
 }
 
-func findingOf(r *auditapi.Result, table string) string {
-	sides := []side{{"from the source", auditapi.ByPath(r.Source)}, {"in Kafka", auditapi.ByPath(r.Kafka)}}
+func findingOf(r *audit.Result, table string) string {
+	sides := []side{{"from the source", audit.ByPath(r.Source)}, {"in Kafka", audit.ByPath(r.Kafka)}}
 	if table != "" {
-		sides = append(sides, side{"in the table " + table, auditapi.ByPath(r.Table)})
+		sides = append(sides, side{"in the table " + table, audit.ByPath(r.Table)})
 	}
 	fields := r.Fields
 	switch {
-	case r.Verdict == auditapi.Equal:
+	case r.Verdict == audit.Equal:
 		return "equal, with warnings: " + strings.Join(r.Warnings, ", ")
 	case r.Group == nil:
 		return string(r.Verdict)
@@ -87,7 +87,7 @@ func findingOf(r *auditapi.Result, table string) string {
 	if len(fields) > mostFields {
 		differences = append(differences, words.More(len(fields)-mostFields))
 	}
-	if r.Verdict == auditapi.Different && len(r.Fields) > 0 {
+	if r.Verdict == audit.Different && len(r.Fields) > 0 {
 		return strings.Join(differences, "; ")
 	}
 	return string(r.Verdict) + ", " + strings.Join(differences, "; ")

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/commandapi/auditapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/command/audit"
 )
 
 // examples is how many results of one kind, or rejected records of one pipeline, are shown.
@@ -29,18 +29,18 @@ type textPrinter struct {
 
 // areAlike reports whether two results are of one kind. One bad record changes the warnings of a whole window, and these
 // results must not crowd out the one whose values differ.
-func areAlike(a, b *auditapi.Result) bool {
-	return a.Verdict == b.Verdict && a.Reason == b.Reason && auditapi.DiffersOnlyInWarnings(a) == auditapi.DiffersOnlyInWarnings(b)
+func areAlike(a, b *audit.Result) bool {
+	return a.Verdict == b.Verdict && a.Reason == b.Reason && audit.DiffersOnlyInWarnings(a) == audit.DiffersOnlyInWarnings(b)
 }
 
 // rankOf says which results are listed first, beginning with 0.
-func rankOf(r *auditapi.Result) int {
+func rankOf(r *audit.Result) int {
 	switch {
-	case r.Verdict == auditapi.Equal:
+	case r.Verdict == audit.Equal:
 		return 3
-	case auditapi.DiffersOnlyInWarnings(r):
+	case audit.DiffersOnlyInWarnings(r):
 		return 2
-	case r.Verdict == auditapi.Unchecked:
+	case r.Verdict == audit.Unchecked:
 		return 1
 	}
 	return 0
@@ -48,16 +48,16 @@ func rankOf(r *auditapi.Result) int {
 
 // kind has the results of a sink that are alike.
 type kind struct {
-	first []*auditapi.Result
+	first []*audit.Result
 	more  int
 }
 
-func (p *textPrinter) Result(r *auditapi.Result) error {
+func (p *textPrinter) Result(r *audit.Result) error {
 	kinds := p.kinds[r.Sink]
 	i := slices.IndexFunc(kinds, func(k *kind) bool { return areAlike(k.first[0], r) })
 	switch {
 	case i < 0:
-		p.kinds[r.Sink] = append(kinds, &kind{first: []*auditapi.Result{r}})
+		p.kinds[r.Sink] = append(kinds, &kind{first: []*audit.Result{r}})
 	case len(kinds[i].first) < examples:
 		kinds[i].first = append(kinds[i].first, r)
 	default:
@@ -71,7 +71,7 @@ func (p *textPrinter) line(format string, args ...any) {
 	p.text.WriteString(words.Line(fmt.Sprintf(format, args...)) + "\n")
 }
 
-func (p *textPrinter) Summary(s *auditapi.Summary) error {
+func (p *textPrinter) Summary(s *audit.Summary) error {
 	p.printSinks(s.Sizes)
 	var notes []string
 	for _, size := range s.Sizes {
@@ -102,15 +102,15 @@ func (p *textPrinter) paragraph(lines ...string) {
 }
 
 // printSinks prints each sink with its findings. Of many, it prints those that have any, and a total.
-func (p *textPrinter) printSinks(sizes []*auditapi.Size) {
-	var total auditapi.Sink
+func (p *textPrinter) printSinks(sizes []*audit.Size) {
+	var total audit.Sink
 	sinks, width := 0, 0
 	for _, size := range sizes {
 		for _, sink := range size.Sinks {
 			sinks++
 			width = max(width, len(sink.Sink))
 			total.OnlyWarnings += sink.OnlyWarnings
-			for _, verdict := range append(unequal, auditapi.Equal) {
+			for _, verdict := range append(unequal, audit.Equal) {
 				*total.Count(verdict) += *sink.Count(verdict)
 			}
 		}
@@ -135,13 +135,13 @@ func (p *textPrinter) printSinks(sizes []*auditapi.Size) {
 	p.paragraph(text)
 }
 
-var unequal = []auditapi.Verdict{auditapi.Different, auditapi.Missing, auditapi.Extra, auditapi.Unchecked}
+var unequal = []audit.Verdict{audit.Different, audit.Missing, audit.Extra, audit.Unchecked}
 
-func countsOf(sink *auditapi.Sink) string {
+func countsOf(sink *audit.Sink) string {
 	counts := []string{words.Number(sink.Equal) + " equal"}
 	for _, verdict := range unequal {
 		n := *sink.Count(verdict)
-		if verdict == auditapi.Different {
+		if verdict == audit.Different {
 			n -= sink.OnlyWarnings
 		}
 		if n > 0 {
@@ -154,7 +154,7 @@ func countsOf(sink *auditapi.Sink) string {
 	return strings.Join(counts, ", ")
 }
 
-func (p *textPrinter) printSink(sink *auditapi.Sink, width int, zone *time.Location) {
+func (p *textPrinter) printSink(sink *audit.Sink, width int, zone *time.Location) {
 	p.line("%-*s  %s", width, sink.Sink, countsOf(sink))
 	kinds := p.kinds[sink.Sink]
 	slices.SortStableFunc(kinds, func(a, b *kind) int { return cmp.Compare(rankOf(a.first[0]), rankOf(b.first[0])) })
@@ -171,7 +171,7 @@ func (p *textPrinter) printSink(sink *auditapi.Sink, width int, zone *time.Locat
 	}
 }
 
-func notesOf(size *auditapi.Size, isOneOfSeveral bool) []string {
+func notesOf(size *audit.Size, isOneOfSeveral bool) []string {
 	notes := slices.Clone(size.Notes)
 	if !size.Checked {
 		note := "No window was checked, because the range has no closed window with results that can be compared."
@@ -199,7 +199,7 @@ func notesOf(size *auditapi.Size, isOneOfSeveral bool) []string {
 	return notes
 }
 
-func (p *textPrinter) printRejected(all []auditapi.Rejected) {
+func (p *textPrinter) printRejected(all []audit.Rejected) {
 	if len(all) == 0 {
 		return
 	}
@@ -214,15 +214,15 @@ func (p *textPrinter) printRejected(all []auditapi.Rejected) {
 			p.line("  %s: and more, which --format json lists", r.Pipeline)
 		}
 	}
-	if slices.ContainsFunc(all, func(r auditapi.Rejected) bool { return r.Code == string(finding.BadRecords) }) {
+	if slices.ContainsFunc(all, func(r audit.Rejected) bool { return r.Code == string(finding.BadRecords) }) {
 		p.line("Once you have dealt with a record that cannot be read, add its position to source.dismiss, deploy the spec, and audit again.")
 	}
 }
 
 // printRepairs prints the repairs that need no review, all of which are backfills.
-func (p *textPrinter) printRepairs(all []auditapi.Repair) {
+func (p *textPrinter) printRepairs(all []audit.Repair) {
 	var cautions []string
-	safe := slices.DeleteFunc(slices.Clone(all), func(r auditapi.Repair) bool { return r.Review })
+	safe := slices.DeleteFunc(slices.Clone(all), func(r audit.Repair) bool { return r.Review })
 	if len(safe) > 0 {
 		p.paragraph("To correct these results:")
 	}
@@ -238,14 +238,14 @@ func (p *textPrinter) printRepairs(all []auditapi.Repair) {
 }
 
 // printForReview prints the other repairs. The cautions follow their command, or the last of several that share them.
-func (p *textPrinter) printForReview(all []auditapi.Repair) {
+func (p *textPrinter) printForReview(all []audit.Repair) {
 	heading := ""
 	for i, repair := range all {
 		if !repair.Review {
 			continue
 		}
 		own := "Review before you run this, because the stored results may be right:"
-		if repair.Kind == auditapi.SQL {
+		if repair.Kind == audit.SQL {
 			own = "Review before you run this in the database " + repair.Database + ", because the rows may be right:"
 		}
 		if own != heading {
@@ -262,7 +262,7 @@ func (p *textPrinter) printForReview(all []auditapi.Repair) {
 	}
 }
 
-func outcomeOf(s *auditapi.Summary) string {
+func outcomeOf(s *audit.Summary) string {
 	if !s.Passed {
 		return "The audit did not pass."
 	}
@@ -294,7 +294,7 @@ func outcomeOf(s *auditapi.Summary) string {
 }
 
 // trustOf returns a sentence about the inputs that were not checked, or "" if there are none.
-func trustOf(sizes []*auditapi.Size) string {
+func trustOf(sizes []*audit.Size) string {
 	var parts []string
 	for _, size := range sizes {
 		for _, trusted := range size.Trusted {

@@ -23,6 +23,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -43,7 +44,7 @@ type Demo struct {
 	plans    []*planner.Plan
 	sinks    []string
 	produced example.Progress
-	reports  []kafka.Report
+	reports  []supervisor.Report
 	own      bool // the plans are those of the demo's own spec
 }
 

@@ -5,18 +5,18 @@ import (
 	"io"
 	"slices"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/command/plan"
 )
 
 // jsonPlan is the format json. Programs read it, so its names stay. Lists are never null.
 type jsonPlan struct {
-	Passes    bool               `json:"passes"`
-	Summary   map[string]int     `json:"summary"`
-	Pipelines []planapi.Pipeline `json:"pipelines"`
-	Findings  []jsonFinding      `json:"findings"`
-	Unchecked []string           `json:"unchecked"`
+	Passes    bool            `json:"passes"`
+	Summary   map[string]int  `json:"summary"`
+	Pipelines []plan.Pipeline `json:"pipelines"`
+	Findings  []jsonFinding   `json:"findings"`
+	Unchecked []string        `json:"unchecked"`
 }
 
 type jsonFinding struct {
@@ -49,10 +49,10 @@ func printJSON(w io.Writer, p *Plan) error {
 	out := jsonPlan{
 		Passes: p.Passes(),
 		Summary: map[string]int{
-			"add": p.Count(planapi.Add), "change": p.Count(planapi.Change), "remove": p.Count(planapi.Remove),
+			"add": p.Count(plan.Add), "change": p.Count(plan.Change), "remove": p.Count(plan.Remove),
 			"errors": p.count(finding.Error), "warnings": p.count(finding.Warning), "allowed": p.countAllowed(),
 		},
-		Pipelines: append([]planapi.Pipeline{}, p.Pipelines...), Findings: []jsonFinding{}, Unchecked: append([]string{}, p.Unchecked...),
+		Pipelines: append([]plan.Pipeline{}, p.Pipelines...), Findings: []jsonFinding{}, Unchecked: append([]string{}, p.Unchecked...),
 	}
 	for _, f := range p.Findings {
 		out.Findings = append(out.Findings, jsonFinding{f.Code, f.Severity.String(), p.allowed(f), f.Pipeline, f.Topic, f.Pos.File, f.Pos.Line, f.Pos.Column, f.Path, f.Text(), f.Advice, mergedTopics(f)})

@@ -1,6 +1,6 @@
 // Package planprint prints the report of `aggrun plan` and decides whether the plan passes, which sets the exit code.
 //
-// A Plan combines a planapi.Report with the flags --strict and --allow. The table Formats lists the ways to print it:
+// A Plan combines a plan.Report with the flags --strict and --allow. The table Formats lists the ways to print it:
 // as text, Markdown, JSON or GitHub annotations. The commands vet and test write their annotations with it too.
 //
 // Messages quote names and values from specs and topics, which can contain anything. Each format therefore escapes
@@ -14,14 +14,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/command/plan"
 )
 
 // Plan is a report, and the rules by which it passes.
 type Plan struct {
-	planapi.Report
+	plan.Report
 	Strict bool
 	Allow  []Allowance
 }
@@ -101,8 +101,8 @@ func (p *Plan) label(f finding.Finding) string {
 
 // summary counts the changes and the findings.
 func (p *Plan) summary() string {
-	changes := fmt.Sprintf("%d to add, %d to change, %d to remove. ", p.Count(planapi.Add), p.Count(planapi.Change), p.Count(planapi.Remove))
-	if p.Count(planapi.Unknown) == len(p.Pipelines) {
+	changes := fmt.Sprintf("%d to add, %d to change, %d to remove. ", p.Count(plan.Add), p.Count(plan.Change), p.Count(plan.Remove))
+	if p.Count(plan.Unknown) == len(p.Pipelines) {
 		changes = ""
 	}
 	findings := words.Count(p.count(finding.Error), "error") + ", " + words.Count(p.count(finding.Warning), "warning")

@@ -5,15 +5,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/pipeline/command/plan"
 	"github.com/aggrun/aggrun/spec"
 )
 
 func TestMarkdownFitsAComment(t *testing.T) {
 	p := &Plan{}
 	for i := range 100 {
-		p.Pipelines = append(p.Pipelines, planapi.Pipeline{Name: fmt.Sprint("p", i), Action: planapi.Add, Summary: strings.Repeat("new ", 100)})
+		p.Pipelines = append(p.Pipelines, plan.Pipeline{Name: fmt.Sprint("p", i), Action: plan.Add, Summary: strings.Repeat("new ", 100)})
 		p.Findings = append(p.Findings, finding.New(finding.WindowChanged, "%s", strings.Repeat("é ", 10*i+5)))
 	}
 	p.Unchecked = []string{strings.Repeat("x", 100_000)}
@@ -27,7 +27,7 @@ func TestMarkdownFitsAComment(t *testing.T) {
 func TestTextStaysText(t *testing.T) {
 	f := finding.New(finding.BadRecords, "a\r\n::error::b \x1b[2J\u202e\n```\n@all 100%%")
 	f.Pos = spec.Position{File: "./a,b:`c`.yaml", Line: 1, Column: 2}
-	p := &Plan{Report: planapi.Report{Findings: []finding.Finding{f}}}
+	p := &Plan{Report: plan.Report{Findings: []finding.Finding{f}}}
 	for got, want := range map[string]string{
 		text(p):     "warning[bad-records]: a\ufffd\n    ::error::b \ufffd[2J\ufffd\n    ```\n    @all 100%\n",
 		markdown(p): "at `` ./a,b:`c`.yaml:1:2 ``\n  ````text\n  a\ufffd\n  ::error::b \ufffd[2J\ufffd\n  ```\n  @all 100%\n  ````\n",

@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/commandapi/planapi"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/words"
+	"github.com/aggrun/aggrun/pipeline/command/plan"
 )
 
-var marks = map[planapi.Action]string{planapi.Add: "+", planapi.Change: "~", planapi.Remove: "-"}
+var marks = map[plan.Action]string{plan.Add: "+", plan.Change: "~", plan.Remove: "-"}
 
 // text is for a terminal: the pipelines, the findings, the summary.
 func text(p *Plan) string {
@@ -55,20 +55,20 @@ func (p *Plan) blocks() (blocks []string) {
 			blocks = append(blocks, block(mark, entry))
 		}
 	}
-	if n := p.Count(planapi.Keep); n > 0 {
+	if n := p.Count(plan.Keep); n > 0 {
 		state := " unchanged\n"
 		if slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.PipelineRenamed && f.Path == "kafka.group" }) {
 			state = " with the same settings, but a different consumer group\n"
 		}
 		blocks = append(blocks, "  "+words.Count(n, "pipeline")+state)
 	}
-	if n := p.Count(planapi.Unknown); n > 0 {
+	if n := p.Count(plan.Unknown); n > 0 {
 		blocks = append(blocks, "  "+words.Count(n, "pipeline")+" checked, with nothing to compare\n")
 	}
 	return blocks
 }
 
-func block(mark string, entry planapi.Pipeline) string {
+func block(mark string, entry plan.Pipeline) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s   %s\n", mark, entry.Name, words.Line(entry.Summary))
 	width := 0

@@ -1,5 +1,4 @@
-// Package evalapi defines the options of `aggrun eval`, which pipeline/command/eval implements.
-package evalapi
+package eval
 
 import (
 	"io"
@@ -10,8 +9,8 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
-// EvalOptions say what aggrun eval reads, and where its output goes.
-type EvalOptions struct {
+// Options say what aggrun eval reads, and where its output goes.
+type Options struct {
 	Name    string // of the input, for messages
 	Input   io.Reader
 	Waits   bool            // the input can make its reader wait, as a pipe does

@@ -1,6 +1,4 @@
-// Package auditapi has the options and the report of `aggrun audit`. The JSON forms of Result and Summary are the output of
-// that command, so their names must not change.
-package auditapi
+package audit
 
 import (
 	"encoding/json"
@@ -11,6 +9,9 @@ import (
 
 	"github.com/aggrun/aggrun/spec"
 )
+
+// This file has the options and the report of an audit. The JSON forms of Result and Summary are the output of the command,
+// so their names must not change.
 
 // Options say what to audit.
 type Options struct {

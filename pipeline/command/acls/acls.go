@@ -1,4 +1,5 @@
-package kafka
+// Package acls lists the Kafka permissions that aggrun needs, as `aggrun acls` prints them.
+package acls
 
 import (
 	"cmp"
@@ -107,14 +108,14 @@ var (
 
 type asked struct{ operation, why string }
 
-// ACLs returns the permissions that [Run] needs for the plans, and no others. It does not contact the cluster, so for
+// ForRun returns the permissions that a worker needs for the plans, and no others. It does not contact the cluster, so for
 // topics that a glob or regex selects, it returns an ACL for the literal prefix of the pattern, or for "*" if there is
 // none.
 //
 // Only cfg.Group, cfg.Instance and cfg.Writers are used. If Instance is empty, the ACLs cover the transactional ids of
 // all instances. Writers are needed if the plans read the results of pipelines that run elsewhere.
-func ACLs(cfg Config, plans []*planner.Plan) []ACL {
-	var all acls
+func ForRun(cfg supervisor.Config, plans []*planner.Plan) []ACL {
+	var all list
 	for _, p := range plans {
 		sink, letters, state := ofSink, ofDeadLetter, ofState
 		if p.Spec.Export.Enabled() {
@@ -131,7 +132,7 @@ func ACLs(cfg Config, plans []*planner.Plan) []ACL {
 		}
 		all.addSpans(p)
 		all.add("topic", extent{p.DeadLetter(), false}, letters)
-		group := cfg.supervised().GroupOf(p)
+		group := cfg.GroupOf(p)
 		if p.UsesState() {
 			all.add("topic", extent{planner.StateTopic(group), false}, state)
 		}
@@ -148,10 +149,10 @@ func ACLs(cfg Config, plans []*planner.Plan) []ACL {
 	return distinct(all)
 }
 
-// PlanACLs returns the read-only permissions that "aggrun plan", [Preview] and an [Inspector] need for the plans. Only
+// ForPlan returns the read-only permissions that "aggrun plan" needs for the plans. Only
 // cfg.Group and cfg.Writers are used.
-func PlanACLs(cfg Config, plans []*planner.Plan) []ACL {
-	var all acls
+func ForPlan(cfg supervisor.Config, plans []*planner.Plan) []ACL {
+	var all list
 	for _, p := range plans {
 		for _, src := range p.Spec.Sources {
 			for _, n := range sourceNames(src) {
@@ -160,18 +161,18 @@ func PlanACLs(cfg Config, plans []*planner.Plan) []ACL {
 			}
 		}
 		if p.UsesState() {
-			all.add("topic", extent{planner.StateTopic(cfg.supervised().GroupOf(p)), false}, toInspectState)
+			all.add("topic", extent{planner.StateTopic(cfg.GroupOf(p)), false}, toInspectState)
 		}
 		all.addSpans(p)
-		all.add("group", extent{cfg.supervised().GroupOf(p), false}, toInspectGroup)
+		all.add("group", extent{cfg.GroupOf(p), false}, toInspectGroup)
 	}
 	all.addEarlierStages(cfg, plans)
 	return distinct(all)
 }
 
-// BackfillACLs returns the permissions that [Backfill] needs for the plans. Only cfg.Group and cfg.Writers are used.
-func BackfillACLs(cfg Config, plans []*planner.Plan) []ACL {
-	var all acls
+// ForBackfill returns the permissions that a backfill needs for the plans. Only cfg.Group and cfg.Writers are used.
+func ForBackfill(cfg supervisor.Config, plans []*planner.Plan) []ACL {
+	var all list
 	for _, p := range plans {
 		sink := toBackfill
 		if p.Spec.Sink.Create {
@@ -184,8 +185,8 @@ func BackfillACLs(cfg Config, plans []*planner.Plan) []ACL {
 			}
 		}
 		all.addSpans(p)
-		group := cfg.supervised().BackfillGroup(p)
-		all.add("group", extent{cfg.supervised().GroupOf(p), false}, toInspectGroup)
+		group := cfg.BackfillGroup(p)
+		all.add("group", extent{cfg.GroupOf(p), false}, toInspectGroup)
 		all.add("group", extent{group, false}, ofGroup)
 		all.add("transactional-id", extent{group + "." + supervisor.BackfillInstance, false}, ofTransactions)
 	}
@@ -193,10 +194,10 @@ func BackfillACLs(cfg Config, plans []*planner.Plan) []ACL {
 	return distinct(all)
 }
 
-// AuditACLs returns the read-only permissions that "aggrun audit" and "aggrun explain" need for the plans. Only
+// ForAudit returns the read-only permissions that "aggrun audit" and "aggrun explain" need for the plans. Only
 // cfg.Group and cfg.Writers are used.
-func AuditACLs(cfg Config, plans []*planner.Plan) []ACL {
-	var all acls
+func ForAudit(cfg supervisor.Config, plans []*planner.Plan) []ACL {
+	var all list
 	for _, p := range plans {
 		for _, src := range p.Spec.Sources {
 			for _, n := range sourceNames(src) {
@@ -205,7 +206,7 @@ func AuditACLs(cfg Config, plans []*planner.Plan) []ACL {
 			}
 		}
 		all.addSpans(p)
-		all.add("group", extent{cfg.supervised().GroupOf(p), false}, toInspectGroup)
+		all.add("group", extent{cfg.GroupOf(p), false}, toInspectGroup)
 	}
 	for _, p := range plans {
 		for _, link := range stages.Links(p, cfg.Writers) {
@@ -218,16 +219,16 @@ func AuditACLs(cfg Config, plans []*planner.Plan) []ACL {
 	return distinct(all)
 }
 
-type acls []ACL
+type list []ACL
 
-func (all *acls) add(resource string, n extent, ask []asked) {
+func (all *list) add(resource string, n extent, ask []asked) {
 	for _, a := range ask {
 		*all = append(*all, ACL{resource, n.name, n.prefix, a.operation, a.why})
 	}
 }
 
 // addSinks adds the sinks of a source and their updates topics, in all window sizes.
-func (all *acls) addSinks(p *planner.Plan, source extent, ask []asked) {
+func (all *list) addSinks(p *planner.Plan, source extent, ask []asked) {
 	for _, size := range p.Sizes() {
 		if all.add("topic", sinkName(size, source), ask); p.Spec.Updates.Enabled() {
 			all.add("topic", sinkName(size.Companion(), source), ask)
@@ -237,13 +238,13 @@ func (all *acls) addSinks(p *planner.Plan, source extent, ask []asked) {
 
 // addEarlierStages adds what the plans need in order to follow earlier stages. A stage that is among the plans needs
 // nothing more, because its own permissions include these.
-func (all *acls) addEarlierStages(cfg Config, plans []*planner.Plan) {
+func (all *list) addEarlierStages(cfg supervisor.Config, plans []*planner.Plan) {
 	for _, p := range plans {
 		for _, writer := range stages.NewFollower(p, cfg.Writers, false).Writers() {
 			if slices.ContainsFunc(plans, func(own *planner.Plan) bool { return own.Spec.Identity() == writer.Spec.Identity() }) {
 				continue
 			}
-			all.add("group", extent{cfg.supervised().GroupOf(writer), false}, ofEarlierGroup)
+			all.add("group", extent{cfg.GroupOf(writer), false}, ofEarlierGroup)
 			for _, src := range writer.Spec.Sources {
 				for _, n := range sourceNames(src) {
 					all.add("topic", n, ofEarlierSource)
@@ -253,7 +254,7 @@ func (all *acls) addEarlierStages(cfg Config, plans []*planner.Plan) {
 	}
 }
 
-func (all *acls) addSpans(p *planner.Plan) {
+func (all *list) addSpans(p *planner.Plan) {
 	if s := p.Spec.Window.Spans; s != nil {
 		all.add("topic", extent{s.Topic(), false}, append([]asked{{"Read", "fetch the spans of window.from"}}, ofSource[1:]...))
 	}

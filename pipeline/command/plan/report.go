@@ -1,7 +1,4 @@
-// Package planapi defines the options and the Report of `aggrun plan`. A Report says what a deploy would do to each
-// pipeline, and lists the findings. Package pipeline/command/plan builds the report, and package
-// cmd/aggrun/internal/planprint prints it.
-package planapi
+package plan
 
 import "github.com/aggrun/aggrun/internal/report/finding"
 

@@ -1,6 +1,4 @@
-// Package explainapi has the options and the report of aggrun explain. Package command/explain does the work, and
-// cmd/aggrun prints its rows and its report.
-package explainapi
+package explain
 
 import "time"
 

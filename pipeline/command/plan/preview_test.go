@@ -1,16 +1,16 @@
-package kafka
+package plan
 
 import (
 	"context"
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/inquiry"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/export/postgres"
-	"github.com/aggrun/aggrun/pipeline/verify/world"
 )
 
 // slowDatabases takes a minute for each table.
@@ -21,14 +21,14 @@ func (slowDatabases) Survey(ctx context.Context, _ postgres.Wanted) (postgres.Su
 }
 
 func TestPlanWithASlowDatabase(t *testing.T) {
-	world.InVirtualTime(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		surveyTen := func(ctx context.Context) (survey postgres.Survey, err error) {
 			for i := 0; i < 10 && err == nil; i++ {
 				survey, err = awaitedDatabases{slowDatabases{}}.Survey(ctx, postgres.Wanted{})
 			}
 			return survey, err
 		}
-		if _, err := inquiry.Limit(t.Context(), previewLimit, surveyTen); err != nil {
+		if _, err := inquiry.Limit(t.Context(), Patience, surveyTen); err != nil {
 			t.Error(err)
 		}
 		if _, err := inquiry.Limit(t.Context(), time.Second, surveyTen); !strings.Contains(fmt.Sprint(err), "the database of an export") {
