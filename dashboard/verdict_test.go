@@ -1,7 +1,6 @@
 package dashboard
 
 import (
-	"log/slog"
 	"math"
 	"slices"
 	"strings"
@@ -309,35 +308,6 @@ func TestHistoryBetweenCommits(t *testing.T) {
 	got := h.Of(&p, now.Add(time.Minute))
 	if got.Rate != 100 || slices.Min(got.Past) != 100 || slices.Max(got.Past) != 100 {
 		t.Errorf("got the rates %v and %v, want 100", got.Rate, got.Past)
-	}
-}
-
-func TestEvents(t *testing.T) {
-	var e Events
-	var text strings.Builder
-	log := slog.New(e.Handler(slog.NewTextHandler(&text, &slog.HandlerOptions{Level: slog.LevelWarn})))
-	log.Info("of no pipeline")
-	of := log.With("pipeline", "p", "worker", 3)
-	of.Debug("too much")
-	of.Info("partitions assigned", "partitions", 4)
-	of.Warn("cannot write", "error", "no permission", "do", "ask for it")
-	of.Warn("cannot write", "error", "still none")
-	log.Error("the pipeline has stopped", "pipeline", "q")
-	got := e.Of("p")
-	if len(got) != 2 || got[0].Text != "cannot write" || got[0].Times != 2 || got[1].Text != "partitions assigned" {
-		t.Errorf("got %+v", got)
-	}
-	if q := e.Of("q"); len(q) != 1 {
-		t.Errorf("the attribute of a record names no pipeline: %+v", q)
-	}
-	if lines := strings.Count(text.String(), "\n"); lines != 3 {
-		t.Errorf("%d lines were logged, want those of level warn:\n%s", lines, &text)
-	}
-	for i := range 100 {
-		of.Info(strings.Repeat("x", i))
-	}
-	if got := e.Of("p"); len(got) != eventsKept || got[0].Text != strings.Repeat("x", 99) {
-		t.Errorf("%d events are kept, the newest is %q", len(got), got[0].Text)
 	}
 }
 

@@ -104,7 +104,7 @@ func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.
 	}
 	d.Exports = s.exports(q)
 	d.Prefix = s.topicPrefix()
-	d.Events = p.events(s, now)
+	d.Events = eventsOf(s, now)
 	d.lost(s, now)
 	if len(s.Worker.Shards) > 0 {
 		d.figures(s)

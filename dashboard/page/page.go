@@ -42,8 +42,7 @@ type Pages struct {
 	Specs     map[string]Spec                     // by pipeline; one that has none is not shown
 	Plans     func(pipeline string) *planner.Plan // in place of Specs, if plans can be reloaded
 	History   *dashboard.History
-	Events    *dashboard.Events // optional; shown for a pipeline whose status has no events
-	Results   Results           // nil: none are shown
+	Results   Results // nil: none are shown
 	Build     dashboard.Build
 	Worker    string   // what this process is called, for people
 	Flags     []string // the arguments that offered commands repeat, as in kafka.Config; they must hold no secrets

@@ -140,17 +140,9 @@ func (r ranking) ofSource(shard *engine.ShardStatus, topic string) int {
 	return rank
 }
 
-// events returns the history of a pipeline, with the newest event first. A recorder of log messages has the same events
-// in other words, so it is used only for a status without any.
-func (p *Pages) events(s *standing, now time.Time) (all []Moment) {
-	events := s.Events
-	if len(events) == 0 {
-		events = nil
-		for _, e := range p.Events.Of(s.Name) {
-			events = append(events, status.Event{Time: e.Time, Times: e.Times, Level: e.Level, Title: e.Text})
-		}
-	}
-	for _, e := range events {
+// eventsOf returns the history of a pipeline, with the newest event first.
+func eventsOf(s *standing, now time.Time) (all []Moment) {
+	for _, e := range s.Events {
 		all = append(all, Moment{
 			Time: e.Time, Clock: clock(e.Time, now), Ago: dashboard.Seconds(now.Sub(e.Time)), Text: e.Title,
 			Detail: e.Detail, Code: string(e.Code), Key: keyOf(e.Title, e.Detail), Times: e.Times, Look: e.Level >= slog.LevelWarn,
