@@ -120,7 +120,7 @@ func (c *Cluster) shown() (all []string) {
 		if ref.IsZero() {
 			continue
 		}
-		if v, err := c.read(ref, "kafka.sasl"); err == nil {
+		if v, err := c.Secret(ref, "kafka.sasl"); err == nil {
 			all = append(all, v.Reveal())
 		}
 	}

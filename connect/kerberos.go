@@ -73,7 +73,7 @@ func (c *Cluster) principal() (*client.Client, error) {
 			"add the realm, as in aggrun@EXAMPLE.ORG")
 	}
 	if c.SASL.Keytab == "" {
-		password, err := c.read(c.SASL.Password, "kafka.sasl.password")
+		password, err := c.Secret(c.SASL.Password, "kafka.sasl.password")
 		return client.NewWithPassword(user, realm, password.Reveal(), realms, plain), err
 	}
 	keys := keytab.New()

@@ -68,7 +68,7 @@ func scramLogin(hash func(func(context.Context) (scram.Auth, error)) sasl.Mechan
 
 func (c *Cluster) userAndPassword() (user, password Value, err error) {
 	if user, err = c.name(c.SASL.Username, "kafka.sasl.username"); err == nil {
-		password, err = c.read(c.SASL.Password, "kafka.sasl.password")
+		password, err = c.Secret(c.SASL.Password, "kafka.sasl.password")
 	}
 	return user, password, err
 }

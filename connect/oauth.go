@@ -52,7 +52,7 @@ func (s Surroundings) checkOAuth(path string, o spec.OAuth) error {
 // bearer returns the token to send: that of the token server, or else the one that ref names.
 func (s Surroundings) bearer(ctx context.Context, path string, ref spec.Secret, o spec.OAuth, cache *tokenCache) (Value, error) {
 	if o.IsZero() {
-		return s.read(ref, path+".token")
+		return s.Secret(ref, path+".token")
 	}
 	return cache.get(ctx, s.log(), func(ctx context.Context) (Value, time.Time, error) { return s.issue(ctx, path+".oauth", o) })
 }
@@ -60,7 +60,7 @@ func (s Surroundings) bearer(ctx context.Context, path string, ref spec.Secret, 
 // issue asks the token server, with the secret and the authorities as they are at that moment.
 func (s Surroundings) issue(ctx context.Context, path string, o spec.OAuth) (Value, time.Time, error) {
 	id, idErr := s.name(o.ClientID, path+".client_id")
-	secret, secretErr := s.read(o.ClientSecret, path+".client_secret")
+	secret, secretErr := s.Secret(o.ClientSecret, path+".client_secret")
 	client, clientErr := s.tokenClient(path, o)
 	if err := cmp.Or(idErr, secretErr, clientErr); err != nil {
 		return Value{}, time.Time{}, err

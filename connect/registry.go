@@ -118,7 +118,7 @@ func (r *Registry) authorise(req *http.Request) (shown []string, err error) {
 		if err != nil {
 			return nil, err
 		}
-		password, err := r.read(r.Password, r.path()+".password")
+		password, err := r.Secret(r.Password, r.path()+".password")
 		if err != nil {
 			return nil, err
 		}

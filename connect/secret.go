@@ -54,10 +54,7 @@ const (
 )
 
 // Secret returns the secret that a reference names. path is the path of the setting in a spec, for the error.
-func (s Surroundings) Secret(ref spec.Secret, path string) (Value, error) { return s.read(ref, path) }
-
-// read returns the secret that a reference names. path is the path of the setting.
-func (s Surroundings) read(ref spec.Secret, path string) (Value, error) {
+func (s Surroundings) Secret(ref spec.Secret, path string) (Value, error) {
 	if ref.Env != "" {
 		text, ok := s.env(ref.Env)
 		if !ok || text == "" {
@@ -81,7 +78,7 @@ func (s Surroundings) name(n spec.Name, path string) (Value, error) {
 	if n.Text != "" {
 		return value(n.Text), nil
 	}
-	return s.read(n.Secret, path)
+	return s.Secret(n.Secret, path)
 }
 
 // readFile reads a regular file, or one that a link leads to. Other files may have no

@@ -138,7 +138,7 @@ func (t *trust) pair(cert, key []byte) (tls.Certificate, error) {
 				"add its password under tls, for example `password: {env: KEY_PASSWORD}` or "+
 				"`password: {file: /run/secrets/key-password}`", t.spec.Key)
 		}
-		password, err := t.Surroundings.read(t.spec.Password, t.path+".tls.password")
+		password, err := t.Surroundings.Secret(t.spec.Password, t.path+".tls.password")
 		if err != nil {
 			return tls.Certificate{}, err
 		}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
@@ -36,7 +37,7 @@ func problemMetrics() []metric {
 }
 
 // mergedByCode returns the first, and therefore worst, problem of each code, with the total count of that code.
-func mergedByCode(all []status.Problem) (merged []status.Problem) {
+func mergedByCode(all []problems.Problem) (merged []problems.Problem) {
 	for _, p := range all {
 		if i := indexOfCode(merged, p.Code); i >= 0 {
 			merged[i].Count += p.Count
@@ -47,8 +48,8 @@ func mergedByCode(all []status.Problem) (merged []status.Problem) {
 	return merged
 }
 
-func indexOfCode(all []status.Problem, code finding.Code) int {
-	return slices.IndexFunc(all, func(p status.Problem) bool { return p.Code == code })
+func indexOfCode(all []problems.Problem, code finding.Code) int {
+	return slices.IndexFunc(all, func(p problems.Problem) bool { return p.Code == code })
 }
 
 func hasProblem(p *status.Pipeline, code finding.Code) bool {

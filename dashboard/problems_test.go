@@ -12,7 +12,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
-func active(found ...finding.Finding) []status.Problem {
+func active(found ...finding.Finding) []problems.Problem {
 	board := problems.New(slog.New(slog.DiscardHandler))
 	board.Raise(found...)
 	return board.Active()

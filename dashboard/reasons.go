@@ -129,7 +129,7 @@ func held(s *engine.ShardStatus, clock int64) string {
 	case others == 1:
 		text += ", and 1 more partition"
 	case others > 1:
-		text += fmt.Sprintf(", and %s more partitions", Digits(int64(others)))
+		text += fmt.Sprintf(", and %s more partitions", words.Number(int64(others)))
 	}
 	return text
 }

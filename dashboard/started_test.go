@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
@@ -19,13 +20,13 @@ func TestStartedz(t *testing.T) {
 		oneBad    = status.Pipeline{State: status.Reading, Synced: 1, Unusable: bad}
 		rejoining = status.Pipeline{State: status.Joining, Synced: 1, Error: "no broker answers"}
 		onlyBad   = status.Pipeline{State: status.Stopped, Error: "it is compacted", Unusable: bad}
-		noTopic   = status.Pipeline{State: status.Preparing, Error: "no topic matches the source yet", Problems: []status.Problem{{Code: finding.NoTopic}}}
+		noTopic   = status.Pipeline{State: status.Preparing, Error: "no topic matches the source yet", Problems: []problems.Problem{{Code: finding.NoTopic}}}
 		preparing = status.Pipeline{State: status.Preparing}
 		joining   = status.Pipeline{State: status.Joining, Unusable: bad}
 		noBrokers = status.Pipeline{State: status.Preparing, Error: "no broker answers"}
 		refused   = status.Pipeline{State: status.Stopped, Error: "no permission"}
 		unknownID = status.Pipeline{State: status.Preparing, Unusable: status.Unusable{Topics: 1, Why: "is it the right registry?"}}
-		standsBy  = status.Pipeline{State: status.Preparing, Error: "no recent record can be used", Problems: []status.Problem{{Code: finding.StandingBy}}}
+		standsBy  = status.Pipeline{State: status.Preparing, Error: "no recent record can be used", Problems: []problems.Problem{{Code: finding.StandingBy}}}
 	)
 	f := func(want int, all ...status.Pipeline) {
 		t.Helper()

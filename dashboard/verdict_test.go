@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/status"
@@ -313,7 +314,7 @@ func TestHistoryBetweenCommits(t *testing.T) {
 
 func TestWords(t *testing.T) {
 	for _, c := range []struct{ got, want string }{
-		{Digits(0), "0"}, {Digits(-1234567), "-1,234,567"}, {Digits(999), "999"},
+		{words.Number(0), "0"}, {words.Number(-1234567), "-1,234,567"}, {words.Number(999), "999"},
 		{Short(9871), "9,871"}, {Short(98712), "98.7 k"}, {Short(999999), "1.00 M"}, {Short(4561234), "4.56 M"}, {Short(-20000), "\u221220.0 k"},
 		{Span(200 * time.Millisecond), "0.2 s"}, {Span(42 * time.Second), "42 s"}, {Span(371 * time.Second), "6 min 11 s"},
 		{Span(133 * time.Minute), "2 h 13 min"}, {Span(49 * time.Hour), "2 d 1 h"}, {Span(-time.Second), "0 s"}, {Seconds(1400 * time.Millisecond), "1 s"},

@@ -14,9 +14,6 @@ import (
 
 const thin = "\u202f"
 
-// Digits writes a whole number with every digit: 3,402,118.
-func Digits(n int64) string { return words.Number(n) }
-
 // Short writes a number that changes while it is read: 9,871; 98.7 k; 4.56 M.
 func Short(x float64) string {
 	switch {
@@ -25,7 +22,7 @@ func Short(x float64) string {
 	case x < 0:
 		return "\u2212" + Short(-x)
 	case x < 9999.5:
-		return Digits(int64(math.Round(x)))
+		return words.Number(int64(math.Round(x)))
 	}
 	unit := -1
 	for x >= 999.5 && unit < 3 {

@@ -13,7 +13,7 @@ import (
 )
 
 // Advise formats suggested edits of the pipeline for an error message, in the syntax of the file that defines it (YAML,
-// JSON or CUE). It is meant for aggrun's own messages, and may change.
+// JSON or CUE).
 func (p Pipeline) Advise(edits ...advice.Edit) advice.Advice {
 	written := make([]advice.Edit, len(edits))
 	for i, e := range edits {

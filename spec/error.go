@@ -49,16 +49,16 @@ type Error struct {
 	mistake mistake.Mistake
 }
 
-// Mistake returns the kind and the subject of e. It is meant for aggrun's own commands, and may change.
+// Mistake returns the kind and the subject of e.
 func (e Error) Mistake() mistake.Mistake { return e.mistake }
 
-// About returns e with a kind and a subject. It is meant for aggrun's own commands, and may change.
+// About returns e with a kind and a subject.
 func (e Error) About(kind mistake.Kind, subject string) Error {
 	e.mistake = mistake.Mistake{Kind: kind, Subject: subject}
 	return e
 }
 
-// Advice returns the edits that Msg suggests, if any, as data. It is meant for aggrun's own commands, and may change.
+// Advice returns the edits that Msg suggests, if any, as data.
 func (e Error) Advice() advice.Advice {
 	if e.advice == nil {
 		return advice.Advice{}

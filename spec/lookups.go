@@ -22,8 +22,8 @@ type Lookup struct {
 	Key []LookupKey
 	// Since names the column with the time from which a row applies. If it is empty, the rows of a key must agree.
 	Since string `json:",omitempty"`
-	// Table has the rows that Load has read from File. It is immutable, and is shared by all lookups of these rows. Its
-	// methods are for aggrun's own use and may change. In JSON it appears as a digest of the rows.
+	// Table has the rows that Load has read from File. It is immutable, and is shared by all lookups of these rows. In
+	// JSON it appears as a digest of the rows.
 	Table *tables.Table
 }
 

@@ -23,7 +23,7 @@ func TestProgressAfterReloads(t *testing.T) {
 
 func TestProgressHasOnlyTheTitleOfAProblem(t *testing.T) {
 	example := []problems.Example{{Subject: "topic orders", Message: "It is a long story.", Action: "Do this."}}
-	p := &status.Pipeline{Name: "shop", Problems: []status.Problem{
+	p := &status.Pipeline{Name: "shop", Problems: []problems.Problem{
 		{Code: finding.LateRecords, Severity: finding.Error, Title: "Late", Count: 1, Examples: example},
 		{Code: finding.PipelineStopped, Severity: finding.Error, Title: "Stopped", Count: 1, Examples: example},
 	}}

@@ -192,21 +192,21 @@ func (t *tailing) findPrintedWarnings(ctx context.Context, begin results.From, s
 // wanted removes what --latest leaves out. That includes versions that were written after all others
 // were found, since these would be printed beside the ones that they replace. A tombstone is left out
 // together with the result that it withdraws, unless it comes while tail is following the topic.
-func (t *tailing) wanted(records []*kgo.Record) []*kgo.Record {
-	return slices.DeleteFunc(records, func(r *kgo.Record) bool {
+func (t *tailing) wanted(all []*kgo.Record) []*kgo.Record {
+	return slices.DeleteFunc(all, func(r *kgo.Record) bool {
 		isNew := t.versions.Replaces(r)
-		isOldTombstone := results.IsWithdrawal(r) && !isNew
+		isOldTombstone := records.IsWithdrawal(r) && !isNew
 		return t.latest && (t.versions.Replaced(r) || isOldTombstone || isNew && !t.follow)
 	})
 }
 
-func (t *tailing) show(ctx context.Context, reader *results.Reader, records []*kgo.Record) error {
-	for _, r := range records {
-		if t.versions.Replaced(r) && !results.IsWithdrawal(r) {
+func (t *tailing) show(ctx context.Context, reader *results.Reader, all []*kgo.Record) error {
+	for _, r := range all {
+		if t.versions.Replaced(r) && !records.IsWithdrawal(r) {
 			t.replaced++
 		}
 	}
-	_, err := display.Show(ctx, skippingReader{reader, &t.skipped}, records, t.versions.Replaced, t.to)
+	_, err := display.Show(ctx, skippingReader{reader, &t.skipped}, all, t.versions.Replaced, t.to)
 	return err
 }
 

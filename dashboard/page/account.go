@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -32,7 +32,7 @@ func (d *Detail) account(s *standing) {
 func (s *standing) entries(f engine.Outcomes) []Entry {
 	aggregated, skipped := "counted in all their windows", "older than the first complete window"
 	if f.LatePartial > 0 {
-		aggregated = "including " + dashboard.Digits(f.LatePartial) + " that arrived too late for some windows"
+		aggregated = "including " + words.Number(f.LatePartial) + " that arrived too late for some windows"
 	}
 	if s.Plan.Spec.OnError == spec.OnErrorSkip {
 		skipped = "invalid, or " + skipped
@@ -67,12 +67,12 @@ func (s *standing) entries(f engine.Outcomes) []Entry {
 	return all
 }
 
-func entry(name string, n int64, more string) Entry { return Entry{name, dashboard.Digits(n), more} }
+func entry(name string, n int64, more string) Entry { return Entry{name, words.Number(n), more} }
 
 // total is the last line of an account. n was counted in another place than the fates.
 func total(name string, n int64, f engine.Outcomes) Entry {
 	if miss := n - f.Sum(); miss != 0 {
-		return entry(name, n, "differs from the sum by "+dashboard.Digits(miss)+"; please report this as a bug")
+		return entry(name, n, "differs from the sum by "+words.Number(miss)+"; please report this as a bug")
 	}
 	return entry(name, n, "matches the sum above")
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/aggrun/aggrun/dashboard"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/outlook"
+	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
@@ -25,7 +26,7 @@ type Detail struct {
 	Name, About string
 	dashboard.Verdict
 	Problems []problem
-	Notes    []status.Problem
+	Notes    []problems.Problem
 	Outlook  outlook.List    // the windows that will carry a warning
 	Warned   outlook.Written // the windows that were written with one
 	Counted  string          // since when the counts and Warned are
@@ -79,7 +80,7 @@ type Moment struct {
 	Times            int
 	Look             bool // it is a warning or an error
 
-	event status.Event
+	event problems.Event
 }
 
 func (p *Pages) detail(ctx context.Context, s *standing, q url.Values, now time.Time) *Detail {
@@ -183,11 +184,11 @@ func (d *Detail) lost(s *standing, now time.Time) {
 	for i := range s.Losses {
 		l := &s.Losses[i]
 		example := fmt.Sprintf("Last seen %s ago, for example in topic %s, partition %d, offset %s",
-			dashboard.Seconds(now.Sub(l.Last)), l.Example.Partition.Topic, l.Example.Partition.ID, dashboard.Digits(l.Example.Offset))
-		lost := Lost{Count: dashboard.Digits(l.Records), Text: words.Capital(l.What), code: l.Code}
+			dashboard.Seconds(now.Sub(l.Last)), l.Example.Partition.Topic, l.Example.Partition.ID, words.Number(l.Example.Offset))
+		lost := Lost{Count: words.Number(l.Records), Text: words.Capital(l.What), code: l.Code}
 		// A problem covers only its own episode, so the command for all losses is shown as well if it is another one.
 		command := l.NextCommand()
-		isExplained := slices.ContainsFunc(s.Problems, func(p status.Problem) bool { return p.Code == l.Code && p.First().Command == command })
+		isExplained := slices.ContainsFunc(s.Problems, func(p problems.Problem) bool { return p.Code == l.Code && p.First().Command == command })
 		if !isExplained {
 			lost.More = l.Advice
 			lost.Repair = command

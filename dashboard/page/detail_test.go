@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
-	"github.com/aggrun/aggrun/pipeline/status"
 )
 
 func TestHeadlineNamesEachProblemOnce(t *testing.T) {
@@ -64,7 +64,7 @@ func TestLongNames(t *testing.T) {
 	s := reading("p", 2, 1)
 	s.Worker.Shards[0].Partitions[0].Topic = prefix + "dome"
 	s.Worker.Shards[1].Partitions[0].Topic = prefix + "mount"
-	s.Events = []status.Event{{Time: now, Title: "Created stats." + prefix + "dome in 1.5 s."}}
+	s.Events = []problems.Event{{Time: now, Title: "Created stats." + prefix + "dome in 1.5 s."}}
 	p := serving(t, simple, nil, s)
 	shows(t, p, "/", "text/html", ">…dome/0</span>", ">…mount</a>", "<summary>Created …dome in 1.5 s.</summary>",
 		">Created stats.<wbr>observatory.<wbr>summit.<wbr>telemetry.<wbr>dome in 1.5 s.</p>")

@@ -45,8 +45,8 @@ func (s *standing) exports(q url.Values) *exports {
 	for _, t := range shown {
 		e.Tables = append(e.Tables, tableRow{
 			Name: t.Name, Database: t.Database, State: t.State(), Grade: t.Grade(),
-			Sinks: dashboard.Digits(int64(t.Sinks)), Lag: dashboard.Digits(t.Lag),
-			Rows: dashboard.Digits(t.Rows), Withdrawn: dashboard.Digits(t.Withdrawn),
+			Sinks: words.Number(int64(t.Sinks)), Lag: words.Number(t.Lag),
+			Rows: words.Number(t.Rows), Withdrawn: words.Number(t.Withdrawn),
 		})
 	}
 	return e

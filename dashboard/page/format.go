@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -52,7 +52,7 @@ func fixed(x float64, places int) string {
 	text := strconv.FormatFloat(math.Abs(x), 'f', places, 64)
 	whole, rest, _ := strings.Cut(text, ".")
 	if n, err := strconv.ParseInt(whole, 10, 64); err == nil && n > 9999 {
-		text = strings.TrimSuffix(dashboard.Digits(n)+"."+rest, ".")
+		text = strings.TrimSuffix(words.Number(n)+"."+rest, ".")
 	}
 	if x < 0 && strings.Trim(text, "0.") != "" {
 		return "\u2212" + text

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 // This file draws a result of [:] as a heat map, with a column for each window and a row for each element. All cells of
@@ -136,7 +136,7 @@ func levelOf(x, low, high float64) int {
 func elementTicks(length, room int) (ticks []Tick) {
 	every := int(max(1, nice(float64(length)/8)))
 	for i := 0; i < length; i += every {
-		ticks = append(ticks, Tick{percent(1 - (float64(i)+.5)/float64(room)), dashboard.Digits(int64(i))})
+		ticks = append(ticks, Tick{percent(1 - (float64(i)+.5)/float64(room)), words.Number(int64(i))})
 	}
 	return ticks
 }

@@ -4,7 +4,6 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/aggrun/aggrun/dashboard"
 	"github.com/aggrun/aggrun/internal/report/words"
 )
 
@@ -26,7 +25,7 @@ func pagerOf(n, last, from, to, all int, parameter string, q url.Values) (p Page
 	if last == 0 {
 		return p
 	}
-	p.Text = dashboard.Digits(int64(from+1)) + " to " + dashboard.Digits(int64(to)) + " of " + dashboard.Digits(int64(all))
+	p.Text = words.Number(int64(from+1)) + " to " + words.Number(int64(to)) + " of " + words.Number(int64(all))
 	if n > 0 {
 		p.Back = link(q, parameter, strconv.Itoa(n))
 	}
@@ -76,5 +75,5 @@ func link(q url.Values, change ...string) string {
 
 // many writes a number with its noun.
 func many(n int, noun string) string {
-	return dashboard.Digits(int64(n)) + " " + words.Noun(n, noun)
+	return words.Number(int64(n)) + " " + words.Noun(n, noun)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 )
@@ -104,7 +105,7 @@ func (s *standing) why(shard *engine.ShardStatus, waited []*engine.PartitionStat
 	case short == 0:
 		return "All partitions have passed the end of the window, and it is being written."
 	}
-	return fmt.Sprintf("The window ended %s ago, and is waiting for %s of %s.", dashboard.Seconds(time.Duration(clock-end)), dashboard.Digits(int64(short)), many(len(waited), "partition"))
+	return fmt.Sprintf("The window ended %s ago, and is waiting for %s of %s.", dashboard.Seconds(time.Duration(clock-end)), words.Number(int64(short)), many(len(waited), "partition"))
 }
 
 // byClock says when a window closes if all partitions of its shard are idle. closes is its end plus grace. It names no
@@ -147,7 +148,7 @@ func (n *Next) list(s *standing, waited []*engine.PartitionStatus, closes int64,
 		for _, q := range rest {
 			most = max(most, s.behind(q.Watermark, now))
 		}
-		n.Rest = fmt.Sprintf("%s more, at most %s", dashboard.Digits(int64(len(rest))), dashboard.Span(most))
+		n.Rest = fmt.Sprintf("%s more, at most %s", words.Number(int64(len(rest))), dashboard.Span(most))
 	}
 }
 
@@ -160,7 +161,7 @@ func silentOf(shard *engine.ShardStatus) string {
 	case n == 1:
 		return "1 idle partition is not waited for"
 	}
-	return dashboard.Digits(int64(n)) + " idle partitions are not waited for"
+	return words.Number(int64(n)) + " idle partitions are not waited for"
 }
 
 // whenResumed ends a sentence about the results of a shard that is paused, or whose sink refuses them.

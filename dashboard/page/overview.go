@@ -9,8 +9,8 @@ import (
 
 	"github.com/aggrun/aggrun/dashboard"
 	"github.com/aggrun/aggrun/internal/report/outlook"
+	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/pipeline/status"
 )
 
 // Head is what every page begins with.
@@ -68,8 +68,8 @@ type Row struct {
 	dashboard.Verdict
 	Spark    string
 	Figures  []string
-	Problems []status.Problem
-	Notes    []status.Problem
+	Problems []problems.Problem
+	Notes    []problems.Problem
 	Outlook  outlook.List // the windows that will carry a warning
 	Tables   dashboard.Tables
 
@@ -134,7 +134,7 @@ func (p *Pages) overview(all []standing, q url.Values, now time.Time) *Overview 
 	v.headline(q.Get("pipeline"), count, read)
 	for _, k := range kinds {
 		if count[k.key] > 0 {
-			v.Filters = append(v.Filters, Filter{k.name, link(q, "only", k.key, "page", ""), dashboard.Digits(int64(count[k.key])), q.Get("only") == k.key})
+			v.Filters = append(v.Filters, Filter{k.name, link(q, "only", k.key, "page", ""), words.Number(int64(count[k.key])), q.Get("only") == k.key})
 		}
 	}
 	by := v.columns(q)

@@ -22,6 +22,8 @@ import (
 
 	"github.com/aggrun/aggrun/dashboard"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/outlook"
+	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
@@ -291,8 +293,8 @@ func TestTextStaysText(t *testing.T) {
 	s := reading("p", 1, 1)
 	s.Losses = []status.Loss{{Records: 1, What: "records cannot be read", Advice: evil, Last: now, Example: stream.DeadLetter{Reason: evil + "\x1b[31m"}}}
 	s.Problems = active(finding.Problem(finding.BadRecords, "%s", evil+"\x1b").In(evil+"\x1b").Do("`%s`", evil).Run(evil + "\x1b"))
-	s.WarnedWindows = []status.WindowsWithWarnings{{Sinks: []string{evil + "\x1b"}}}
-	s.Events = []status.Event{{Title: evil, Detail: evil + "\x1b"}}
+	s.WarnedWindows = []outlook.Entry{{Sinks: []string{evil + "\x1b"}}}
+	s.Events = []problems.Event{{Title: evil, Detail: evil + "\x1b"}}
 	s.Counts = map[stream.Partition]engine.Counts{{Topic: "dome-000"}: {Aggregated: 1, Bad: 1}}
 	all := windows("dome-000-aggregated", "dome-000", 3)
 	for i := range all {

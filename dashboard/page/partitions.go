@@ -9,6 +9,7 @@ import (
 
 	"github.com/aggrun/aggrun/dashboard"
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
@@ -176,7 +177,7 @@ func (s *standing) partOf(r placed, q url.Values, now time.Time) Part {
 		p.Href = link(q, "series", idOf(results.Series{Sink: r.shard.Sink, Key: r.Topic}), "find", "")
 	}
 	if r.Committed != stream.None {
-		p.Offset = dashboard.Digits(r.Committed)
+		p.Offset = words.Number(r.Committed)
 	}
 	return p
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
 )
 
@@ -108,7 +109,7 @@ func draw(all []point, size, step time.Duration, now time.Time) *Plot {
 	p.curves(all, steps)
 	p.bars(all, steps)
 	p.times(wide, step, time.Unix(0, newest.end).Add(right).In(now.Location()))
-	p.Mid, p.Min, p.Max, p.Count = newest.shown(p.lineUnit), value(newest.low, p.bandUnit), value(newest.high, p.bandUnit), dashboard.Digits(int64(newest.count))
+	p.Mid, p.Min, p.Max, p.Count = newest.shown(p.lineUnit), value(newest.low, p.bandUnit), value(newest.high, p.bandUnit), words.Number(int64(newest.count))
 	p.Clock = span(newest.end-newest.size, newest.end, now)
 	p.X0 = percent((done - .5) / wide)
 	if !math.IsNaN(newest.mid) {

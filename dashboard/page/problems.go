@@ -12,14 +12,13 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
-	"github.com/aggrun/aggrun/pipeline/status"
 )
 
 // This file prepares active problems and past events for the page.
 
 // problem is an active problem as the page shows it.
 type problem struct {
-	status.Problem
+	problems.Problem
 	Key      string   // identifies its element across refreshes
 	Clock    string   // when it began
 	Pipeline string   // set only on the overview

@@ -14,7 +14,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/status"
 )
 
-func active(found ...finding.Finding) []status.Problem {
+func active(found ...finding.Finding) []problems.Problem {
 	board := problems.New(slog.New(slog.DiscardHandler))
 	board.Raise(found...)
 	return board.Active()
@@ -81,8 +81,8 @@ func TestLossIsExplainedOnce(t *testing.T) {
 	late := finding.Problem(finding.LateRecords, "They were late.").Do("Look at the results.").Inspecting("aggrun audit --to 2")
 	s := reading("p", 1, 1)
 	s.Losses = []status.Loss{{Records: 9, What: "late records", Code: late.Code, Advice: late.Action, Command: late.Command, Last: now}}
-	s.Events = []status.Event{{Time: now, Times: 1, Code: late.Code, Title: "Late", Detail: late.Text()}}
-	for _, s.Problems = range [][]status.Problem{nil, active(late)} {
+	s.Events = []problems.Event{{Time: now, Times: 1, Code: late.Code, Title: "Late", Detail: late.Text()}}
+	for _, s.Problems = range [][]problems.Problem{nil, active(late)} {
 		p := serving(t, simple, nil, s)
 		_, text := get(t, p, "/?pipeline=p", "Accept", "text/plain")
 		for _, part := range []string{"Look at the results", "aggrun audit --to 2", "aggrun help late-records"} {
@@ -110,7 +110,7 @@ func TestFurtherExamplesAreBriefOnlyForSeveralTopics(t *testing.T) {
 
 func TestEventsHaveDetails(t *testing.T) {
 	s := reading("p", 1, 1)
-	s.Events = []status.Event{{Time: now, Times: 2, Title: "Joined."}, {Time: now, Times: 1, Title: "Resolved", Detail: "Set `a: b`."}}
+	s.Events = []problems.Event{{Time: now, Times: 2, Title: "Joined."}, {Time: now, Times: 1, Title: "Resolved", Detail: "Set `a: b`."}}
 	shows(t, serving(t, simple, nil, s), "/", "text/html", "(2 times)", "<details><summary>Resolved</summary><p>Set <code>a: b</code>.")
 }
 

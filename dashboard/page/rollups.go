@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/dashboard"
+	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 )
@@ -37,13 +37,13 @@ func rollupsText(p *planner.Plan) (text string) {
 func (s *standing) rollupAccounts() (text string) {
 	for _, r := range s.Rollups {
 		f := r.Counts.Records()
-		fates := []string{dashboard.Digits(f.Aggregated) + " aggregated"}
+		fates := []string{words.Number(f.Aggregated) + " aggregated"}
 		for _, fate := range []struct {
 			n    int64
 			name string
 		}{{f.Late, "late"}, {f.Bad, "dead-lettered"}, {f.Skipped, "skipped"}} {
 			if fate.n > 0 {
-				fates = append(fates, dashboard.Digits(fate.n)+" "+fate.name)
+				fates = append(fates, words.Number(fate.n)+" "+fate.name)
 			}
 		}
 		text += fmt.Sprintf(" Rollup %s: %s.", r.Size, strings.Join(fates, ", "))

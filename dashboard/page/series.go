@@ -151,7 +151,7 @@ func (p *Pages) plots(ctx context.Context, s *standing, q url.Values, now time.T
 	}
 	for _, w := range slices.Backward(listed[max(0, len(listed)-inFigures):]) {
 		v.Last = append(v.Last, Line{
-			span(w.end-w.size, w.end, now) + w.remark(), dashboard.Digits(int64(w.count)),
+			span(w.end-w.size, w.end, now) + w.remark(), words.Number(int64(w.count)),
 			w.shown(v.Plot.lineUnit), value(w.low, v.Plot.bandUnit), value(w.high, v.Plot.bandUnit), w.warnings,
 			link(q, "end", strconv.FormatInt(w.end, 10)),
 		})
@@ -226,7 +226,7 @@ func (v *Plots) choose(is *standing, c *chosen, q url.Values) {
 	}
 	last, n := (len(c.all)-1)/beside, c.at/beside
 	if last > 0 {
-		v.Pager.Text = fmt.Sprintf("%s to %s of %s", dashboard.Digits(int64(n*beside+1)), dashboard.Digits(int64(n*beside+len(c.shown))), dashboard.Digits(int64(len(c.all))))
+		v.Pager.Text = fmt.Sprintf("%s to %s of %s", words.Number(int64(n*beside+1)), words.Number(int64(n*beside+len(c.shown))), words.Number(int64(len(c.all))))
 	}
 	if n > 0 {
 		v.Pager.Back = link(q, "series", idOf(c.all[(n-1)*beside]))
@@ -239,7 +239,7 @@ func (v *Plots) choose(is *standing, c *chosen, q url.Values) {
 		v.All = append(v.All, Choice{idOf(s), shortened(names[from+i], v.Prefix), idOf(s) == v.Series})
 	}
 	if more := len(c.all) - choices; more > 0 {
-		v.More = dashboard.Digits(int64(more)) + " more, which the search finds"
+		v.More = words.Number(int64(more)) + " more, which the search finds"
 	}
 }
 

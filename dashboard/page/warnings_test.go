@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/report/outlook"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/core/warned"
@@ -80,7 +81,7 @@ func TestWindowsWrittenWithAWarning(t *testing.T) {
 	p := reading("p", 0, 0)
 	p.State = status.StandingBy
 	p.CountedSince = now.Add(-time.Hour)
-	p.WarnedWindows = []status.WindowsWithWarnings{{
+	p.WarnedWindows = []outlook.Entry{{
 		Code: "bad-records", Cause: "why", Size: "1m", From: now.Add(-time.Minute), To: now, Results: 2, Sinks: []string{"out"},
 	}}
 	pages := serving(t, simple, nil, p)

@@ -66,14 +66,9 @@ func (counts WarnedResults) Plus(c *engine.Commit) WarnedResults {
 	return sum
 }
 
-// WindowsWithWarnings describes the windows of one Size that will carry the warning Code, in all shards of a worker. It
-// has their dates From and To, the number of Shards and the first few Sinks. For windows that are already written, it
-// counts their Results instead of the Shards.
-type WindowsWithWarnings = outlook.Entry
-
 // WindowsWithWarnings lists the windows that are not written yet and will carry a warning, with the longest window
 // size first. plan is that of the pipeline.
-func (p *Pipeline) WindowsWithWarnings(plan *planner.Plan) []WindowsWithWarnings {
+func (p *Pipeline) WindowsWithWarnings(plan *planner.Plan) []outlook.Entry {
 	var list outlook.List
 	for size, ofSize := range slices.Backward(plan.Sizes()) {
 		for i := range p.Worker.Shards {

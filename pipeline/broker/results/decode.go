@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/aggrun/aggrun/internal/nonfinite"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/plainjson"
@@ -267,7 +268,7 @@ func plainRecord(out Record, value []byte) (Record, error) {
 		return out, unreadablef("the value has no schema id, and is not JSON, line protocol, OTLP or text (it begins with "+
 			"%+.20q). If its schema is in a file, use -f to pass a spec that names that file", value)
 	}
-	text = plainjson.Strict(text)
+	text = nonfinite.Strict(text)
 	out.Names, out.Values, err = members(text)
 	if err != nil {
 		return out, invalidJSON(text, err)

@@ -3,18 +3,12 @@ package results
 import (
 	"slices"
 	"time"
-
-	"github.com/aggrun/aggrun/pipeline/format/records"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // This file shows the tombstones with which a backfill withdraws results.
 
 // withdrawn is the name under which such a tombstone has the window of its result.
 const withdrawn = "$withdrawn"
-
-// IsWithdrawal reports whether a record is a tombstone that withdraws a result, without decoding it.
-func IsWithdrawal(r *kgo.Record) bool { return records.IsWithdrawal(r) }
 
 // IsWithdrawal reports whether the record is a tombstone that withdraws the result with the same key and a window. The
 // value called $withdrawn has the start and the end of that window in RFC 3339, with a slash between them.

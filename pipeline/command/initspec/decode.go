@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/aggrun/aggrun/internal/nonfinite"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format"
@@ -220,7 +221,7 @@ func decodeSchemaless(r *kgo.Record) (d decoded, ok bool) {
 }
 
 func parseJSON(text []byte) (v any, ok bool) {
-	text = plainjson.Strict(text)
+	text = nonfinite.Strict(text)
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	ok = json.Valid(text) && d.Decode(&v) == nil

@@ -11,10 +11,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/nonfinite"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/formats"
-	"github.com/aggrun/aggrun/pipeline/format/plainjson"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 	"github.com/aggrun/aggrun/pipeline/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
@@ -164,7 +164,7 @@ func examplesOf(values [][]byte) []byte {
 	for _, value := range values {
 		for _, object := range objectsIn(value) {
 			var record map[string]any
-			if json.Unmarshal(plainjson.Strict(object), &record) == nil && record != nil {
+			if json.Unmarshal(nonfinite.Strict(object), &record) == nil && record != nil {
 				line, _ := json.Marshal(blank(record)) // it was JSON
 				lines = append(lines, string(line)+"\n")
 			}

@@ -10,8 +10,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/textparts"
 )
 
-func aggregateNamed(name string) (functions.Function, bool) { return functions.Lookup(name) }
-
 // call converts a call of a scalar function or of an aggregate. min and max are
 // both: with one argument they are aggregates, with more they are scalar functions.
 func (b *builder) call(n *ast.CallNode, at int) *node {
@@ -20,7 +18,7 @@ func (b *builder) call(n *ast.CallNode, at int) *node {
 		return b.fail(at, "values have no methods; call a function instead, as in `lower(host)`")
 	}
 	fn := scalarNamed(callee.Value)
-	aggregate, isAggregate := aggregateNamed(callee.Value)
+	aggregate, isAggregate := functions.Lookup(callee.Value)
 	switch {
 	case isAggregate && (fn == nil || b.place == overAggregates && len(n.Arguments) < 2):
 		return b.aggregate(aggregate, n.Arguments, at)
@@ -55,7 +53,7 @@ func (b *builder) scalar(fn *scalar, args []ast.Node, at int) *node {
 	default:
 		return b.checkConstants(n)
 	}
-	_, isAlsoAggregate := aggregateNamed(fn.name) // With a single argument, min and max are aggregates.
+	_, isAlsoAggregate := functions.Lookup(fn.name) // With a single argument, min and max are aggregates.
 	if isAlsoAggregate && b.place == inResult && len(args) == 1 {
 		return b.fail(at, "%s", aggregateInResult(fn.name))
 	}

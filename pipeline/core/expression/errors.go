@@ -20,7 +20,7 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Msg }
 
-// Mistake returns the kind and the subject of e. It is meant for aggrun's own commands, and may change.
+// Mistake returns the kind and the subject of e.
 func (e *Error) Mistake() mistake.Mistake { return e.mistake }
 
 // Errors are all mistakes that are found at once, by offset. Parse and Check return

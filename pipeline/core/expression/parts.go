@@ -31,7 +31,7 @@ func (p Part) Name() (path string, ok bool) {
 // IsHash reports whether the part is a call of the function hash.
 func (p Part) IsHash() bool { return p.node.op == opCall && p.node.fn.name == "hash" }
 
-// Layout returns the layout of a call of epoch, or nil. It is meant for aggrun's own planner.
+// Layout returns the layout of a call of epoch, or nil.
 func (p Part) Layout() *timestring.Layout { return p.node.layout }
 
 // Digest returns what [Tree.Digest] would if the part were the whole expression.

@@ -61,7 +61,7 @@ func (b *builder) field(n ast.Node) *node {
 
 // bare describes what is wrong with a name outside an aggregate.
 func (b *builder) bare(path string) string {
-	if f, ok := aggregateNamed(path); ok && f.Takes == functions.Nothing {
+	if f, ok := functions.Lookup(path); ok && f.Takes == functions.Nothing {
 		return fmt.Sprintf("%s is a function; call it as %s", path, f.Signature())
 	} else if ok {
 		return fmt.Sprintf("%s is an aggregate; call it as %s. If you mean a field of that name, use it inside an aggregate, "+

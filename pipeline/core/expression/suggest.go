@@ -98,10 +98,6 @@ func (s *scanned) replacedCall() *Error {
 	return over
 }
 
-// Suggest returns the known function or operation that an unknown name probably stands for, or "". It
-// knows the names of other languages.
-func Suggest(name string, known []string) string { return nearest(name, known) }
-
 // percentile matches what other tools call quantiles: p95, p99.9, perc_50. p999 is p99.9.
 var percentile = regexp.MustCompile(`^(?:p|q|pct|perc|percentile|quantile)[_-]?(?:([0-9]{1,2})(?:[._]([0-9]{1,3}))?|(99)([0-9]{1,3}))$`)
 
@@ -131,18 +127,19 @@ func unknown(word string, known []string) string {
 
 // likely returns the one or two known names that word probably stands for, or nil.
 func likely(word string, known []string) []string {
-	first := nearest(word, known)
+	first := Suggest(word, known)
 	if first == "" {
 		return nil
 	}
 	// Of equally near names, spec.Suggest takes the one that it meets first, so from the other end it finds a rival.
 	backwards := slices.Clone(known)
 	slices.Reverse(backwards)
-	return slices.Compact([]string{first, nearest(word, backwards)})
+	return slices.Compact([]string{first, Suggest(word, backwards)})
 }
 
-// nearest returns the known name that word probably stands for, or "".
-func nearest(word string, known []string) string {
+// Suggest returns the known function or operation that word probably stands for, or "". It knows the names of other
+// languages.
+func Suggest(word string, known []string) string {
 	if k := elsewhere[strings.ToLower(strings.ReplaceAll(word, "_", ""))]; slices.Contains(known, k) {
 		return k
 	}

@@ -34,14 +34,11 @@ type Row struct {
 	Reach      Reach
 	Warnings   string  // codes, with commas between them
 	Fields     *Fields // the names of Values
-	Values     []Value
+	Values     []resultvalues.Value
 }
 
 // Fields lists the groups and results of a record. Consecutive records with the same names share it.
 type Fields struct{ Names []string }
-
-// Value is a value of a result, as text that PostgreSQL can store.
-type Value = resultvalues.Value
 
 // Reach says which versions of a row a record may replace or delete.
 type Reach uint8

@@ -21,7 +21,7 @@ type decoder struct {
 
 	// These describe the record that is being read.
 	names     [][]byte
-	values    []Value
+	values    []resultvalues.Value
 	status    []byte
 	hasStatus bool // the record has a status, so a field of that name is not one of its results
 
@@ -35,7 +35,7 @@ func newDecoder(cfg Config) *decoder {
 // decode sets the Fields and Values of a row. If hasStatus is set, it also returns the window_status of the record.
 func (d *decoder) decode(ctx context.Context, r *kgo.Record, row *Row, hasStatus bool) (stream.Status, error) {
 	d.names = d.names[:0]
-	d.values = make([]Value, 0, len(d.fields.Names))
+	d.values = make([]resultvalues.Value, 0, len(d.fields.Names))
 	d.status = nil
 	d.hasStatus = hasStatus
 	if err := d.reader.Each(ctx, r, d.add); err != nil {
@@ -63,7 +63,7 @@ func (d *decoder) decode(ctx context.Context, r *kgo.Record, row *Row, hasStatus
 }
 
 // add takes a field of the record.
-func (d *decoder) add(name []byte, v Value) {
+func (d *decoder) add(name []byte, v resultvalues.Value) {
 	switch {
 	case d.layout.DescribesWindow(string(name), v.IsString):
 		return

@@ -3,6 +3,8 @@ package feed
 import (
 	"bytes"
 	"unicode/utf8"
+
+	"github.com/aggrun/aggrun/pipeline/broker/resultvalues"
 )
 
 // This file replaces what PostgreSQL cannot store: zero bytes, and bytes that are not UTF-8.
@@ -13,7 +15,7 @@ var (
 )
 
 // Storable returns a value in a form that PostgreSQL can store, and whether that differs from the value.
-func Storable(v Value) (_ Value, isChanged bool) {
+func Storable(v resultvalues.Value) (_ resultvalues.Value, isChanged bool) {
 	if !utf8.Valid(v.Text) {
 		v.Text = bytes.ToValidUTF8(v.Text, replacement)
 		isChanged = true

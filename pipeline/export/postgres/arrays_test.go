@@ -3,7 +3,7 @@ package postgres
 import (
 	"testing"
 
-	"github.com/aggrun/aggrun/pipeline/export/feed"
+	"github.com/aggrun/aggrun/pipeline/broker/resultvalues"
 )
 
 func TestListsFollowTheTypeOfTheirColumn(t *testing.T) {
@@ -15,7 +15,7 @@ func TestListsFollowTheTypeOfTheirColumn(t *testing.T) {
 		{"jsonb", `[1,"a"]`, `[1,"a"]`},
 	} {
 		typ := ColumnType{Name: c.typ}
-		got, null := typ.Literal(feed.Value{Text: []byte(c.value)}), typ.Literal(feed.Value{})
+		got, null := typ.Literal(resultvalues.Value{Text: []byte(c.value)}), typ.Literal(resultvalues.Value{})
 		if string(got) != c.want || null != nil {
 			t.Errorf("%s as %s: %q and %q, want %s and null", c.value, c.typ, got, null, c.want)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgtype"
 
+	"github.com/aggrun/aggrun/pipeline/broker/resultvalues"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/export/feed"
 	"github.com/aggrun/aggrun/pipeline/export/table"
@@ -68,7 +69,7 @@ func (s *Store) columnsOf(ctx context.Context, rows []feed.Row) ([]column, error
 }
 
 // Literal returns the text from which the server makes the value for a column of the type. It is nil for null.
-func (typ ColumnType) Literal(v feed.Value) []byte {
+func (typ ColumnType) Literal(v resultvalues.Value) []byte {
 	switch {
 	case v.IsString && (typ.Name == table.JSONB || typ.Name == "json"):
 		return stream.AppendJSONString(nil, v.Text)

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 
-	"github.com/aggrun/aggrun/internal/nonfinite"
 	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/scan"
 )
@@ -67,7 +66,3 @@ func isWide(value []byte) bool {
 	}
 	return false
 }
-
-// Strict returns a JSON text with null for each NaN and infinity that has no quotes. A JSONDecoder
-// reads them as null, and encoding/json refuses them.
-func Strict(text []byte) []byte { return nonfinite.Strict(text) }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/nonfinite"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format/formats"
@@ -68,7 +69,7 @@ func decimalsOf(value []byte) []string {
 	if objects, ok := plainjson.Objects(body); ok && len(objects) > 0 {
 		body = objects[0]
 	}
-	body = plainjson.Strict(body)
+	body = nonfinite.Strict(body)
 	_, _ = json.Unmarshal(body, &record), json.Unmarshal(body, &envelope) // what cannot be read has no decimals
 	envelope.Schema.Field = "payload"
 	return appendDecimals(nil, "", record, connectSchema{Fields: []connectSchema{envelope.Schema}})

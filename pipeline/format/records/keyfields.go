@@ -152,7 +152,7 @@ func (k *keyReader) compilePlain() (*decoder, error) {
 		return nil, err
 	}
 	if !k.form.none {
-		k.serde.groupByKey(k.topic.name, shown(nil))
+		k.serde.DescribeKey(k.topic.name, shown(nil))
 	}
 	tests, err := plainjson.NewDecoder(format.Request{Columns: k.tests})
 	return &decoder{codec: all, tests: tests}, err
@@ -167,15 +167,13 @@ func (k *keyReader) compile(schema *format.Schema) *decoder {
 	if tests, err := schema.Compile(k.tests); err == nil {
 		of.tests = tests
 	}
-	k.serde.groupByKey(k.topic.name, schema)
+	k.serde.DescribeKey(k.topic.name, schema)
 	return of
 }
 
 // DescribeKey adds the types of the group values in a topic's keys to its shard. Call it before
 // Describe, so that the first schema of the sink has them.
-func (s *Serde) DescribeKey(topic string, schema *format.Schema) { s.groupByKey(topic, schema) }
-
-func (s *Serde) groupByKey(topic string, schema writer) {
+func (s *Serde) DescribeKey(topic string, schema writer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.of(topic)

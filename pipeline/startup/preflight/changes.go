@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/nonfinite"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/formats"
-	"github.com/aggrun/aggrun/pipeline/format/plainjson"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -71,7 +71,7 @@ func valueAt(value any, path string) any {
 // valueOf returns a record as plain data, or nil.
 func (c *check) valueOf(ctx context.Context, a *Topic, r *kgo.Record) (value any) {
 	if c.isPlain(a) {
-		_ = json.Unmarshal(plainjson.Strict(formats.AsJSON(*c.source(a), r.Value)), &value)
+		_ = json.Unmarshal(nonfinite.Strict(formats.AsJSON(*c.source(a), r.Value)), &value)
 		return value
 	}
 	if schema, body := c.schemaOf(ctx, a, r); schema != nil {

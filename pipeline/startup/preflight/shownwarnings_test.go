@@ -48,8 +48,8 @@ func statusAfter(w *world.World, text string, durations ...time.Duration) (all [
 	return all
 }
 
-func warnedProblem(is status.Pipeline) (p status.Problem, found bool) {
-	i := slices.IndexFunc(is.Problems, func(p status.Problem) bool { return p.Code == finding.ResultsWithWarnings })
+func warnedProblem(is status.Pipeline) (p problems.Problem, found bool) {
+	i := slices.IndexFunc(is.Problems, func(p problems.Problem) bool { return p.Code == finding.ResultsWithWarnings })
 	if i < 0 {
 		return p, false
 	}

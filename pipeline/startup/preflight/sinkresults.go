@@ -13,10 +13,10 @@ import (
 
 	"github.com/aggrun/aggrun/internal/arrayfield"
 	"github.com/aggrun/aggrun/internal/inquiry"
+	"github.com/aggrun/aggrun/internal/nonfinite"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format"
-	"github.com/aggrun/aggrun/pipeline/format/plainjson"
 	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
 )
@@ -37,7 +37,7 @@ func decodeResult(ctx context.Context, c *check, r *kgo.Record) (sinkResult, err
 	id, body, framing := format.Header(r.Value)
 	if framing != nil {
 		text, _ := records.PlainResult(r)
-		_ = json.Unmarshal(plainjson.Strict(text), &value) // then it is no result
+		_ = json.Unmarshal(nonfinite.Strict(text), &value) // then it is no result
 	} else {
 		ctx, cancel := inquiry.WithTimeout(ctx, c.Limits.Registry)
 		defer cancel()

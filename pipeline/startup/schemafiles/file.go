@@ -8,8 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/aggrun/aggrun/internal/nonfinite"
 	"github.com/aggrun/aggrun/pipeline/format"
-	"github.com/aggrun/aggrun/pipeline/format/plainjson"
 )
 
 // File stands for the schema of a topic in a registry, or has examples of its records.
@@ -71,7 +71,7 @@ func examplesIn(text []byte) (values [][]byte, err error) {
 		if line = bytes.TrimSpace(line); len(line) == 0 {
 			continue
 		}
-		if !json.Valid(plainjson.Strict(line)) {
+		if !json.Valid(nonfinite.Strict(line)) {
 			return nil, fmt.Errorf("line %d is not valid JSON; expected one record per line", i+1)
 		}
 		values = append(values, line)

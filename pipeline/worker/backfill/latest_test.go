@@ -13,6 +13,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/pipeline/command/audit"
+	"github.com/aggrun/aggrun/pipeline/format/records"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
 	"github.com/aggrun/aggrun/pipeline/worker/backfill"
@@ -27,7 +28,7 @@ func wantLatest(w *world.World, topic string, want ...float64) {
 	versions.Add(all)
 	var got []float64
 	for _, r := range all {
-		if versions.Replaced(r) || results.IsWithdrawal(r) {
+		if versions.Replaced(r) || records.IsWithdrawal(r) {
 			continue
 		}
 		var value struct{ V float64 }

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
+	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/format/avro"
-	"github.com/aggrun/aggrun/pipeline/status"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -35,7 +35,7 @@ func TestChangedFieldTypeIsAProblem(t *testing.T) {
 	want := fmt.Sprintf("Field value0 of topic src-a changed from double to string in schema %d, so its statistics are null.", changed.ID)
 	isActive := func() bool {
 		all := w.Monitor.Pipelines()
-		return len(all) > 0 && slices.ContainsFunc(all[0].Problems, func(p status.Problem) bool {
+		return len(all) > 0 && slices.ContainsFunc(all[0].Problems, func(p problems.Problem) bool {
 			return p.Code == finding.FieldTypeChanged && p.Examples[0].Message == want && p.Examples[0].Subject == "topic src-a, field value0"
 		})
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline/status"
+	"github.com/aggrun/aggrun/internal/report/problems"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
@@ -26,7 +26,7 @@ func TestRenamedFieldIsAProblem(t *testing.T) {
 				time.Sleep(5 * time.Second)
 			}
 			active := w.Monitor.Pipelines()[0].Problems
-			isRename := func(p status.Problem) bool {
+			isRename := func(p problems.Problem) bool {
 				return p.Code == finding.FieldVanished && strings.Contains(p.Examples[0].Message, "The records have status_code")
 			}
 			if slices.ContainsFunc(active, isRename) != wantsProblem {
