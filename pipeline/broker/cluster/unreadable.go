@@ -60,8 +60,10 @@ func (c *Consumer) stepOver(ctx context.Context, id stream.Partition, p *kgo.Fet
 	if fetched.Next > offset {
 		p.Records = fetched.Records
 		p.Err = nil
-		c.resumeAfter(id, fetched)
+	} else {
+		fetched = Fetched{Next: offset}
 	}
+	c.resumeAfter(id, fetched)
 }
 
 // canStepOver reports whether err is about a batch that cannot be read, and for which there is a stand-in.
@@ -111,7 +113,8 @@ func describeUnreadable(id stream.Partition, response *kmsg.FetchResponseTopicPa
 	if header.FirstOffset < next && next <= response.HighWatermark {
 		end = next
 	}
-	if isGarbled || end <= max(offset, header.FirstOffset) {
+	hasWrongLength := isGarbled && !isTooLarge(processed.Err) // A batch that is too large has passed its checksum.
+	if hasWrongLength || end <= max(offset, header.FirstOffset) {
 		return err
 	}
 	if header.MaxTimestamp < header.FirstTimestamp {

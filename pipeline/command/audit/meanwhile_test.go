@@ -191,6 +191,7 @@ func TestRetriesBetweenAnAuditAndItsRepair(t *testing.T) {
 		},
 		"among more ids than can be compared": func(s *auditStage) {
 			deployOrders(s, 1, "20h")
+			addLate(s, 1) // No id can be forgotten before this record has been read.
 			retryFirstOf(s, 4, 0)
 			s.set("max_samples: 9000") // That is 3,000 ids, which is enough for deduplication, but not for four days.
 			err := s.tryBackfill("--overwrite")
@@ -198,6 +199,13 @@ func TestRetriesBetweenAnAuditAndItsRepair(t *testing.T) {
 				s.T.Errorf("the repair ends with %v, want a refusal that names the limit", err)
 			}
 			s.wantSum(ofAllDays, "1d")
+		},
+		"none, among ids that fit once the old ones are forgotten": func(s *auditStage) {
+			deployOrders(s, 1, "20h")
+			addLate(s, 4)
+			s.set("max_samples: 12000")
+			s.backfill("--overwrite")
+			s.wantSum(ofAllDays+7, "1d")
 		},
 		"that unique removes": func(s *auditStage) {
 			deployOrders(s, 2, "9d")

@@ -112,7 +112,7 @@ func TestRangeOfAnEarlierStage(t *testing.T) {
 	f("1h", "elsewhere", "window: 1d", tuesday, engine.Gap{})
 }
 
-func TestwithEarlierStages(t *testing.T) {
+func TestWithEarlierStages(t *testing.T) {
 	loaded := []*planner.Plan{
 		planOf(t, "a", "in", "window: 1h"), planOf(t, "b", "a", "window: 6h"), planOf(t, "c", "b", "window: 1d"), planOf(t, "d", "in", "window: 1h"),
 	}

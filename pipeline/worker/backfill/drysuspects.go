@@ -79,6 +79,7 @@ func collectDoubts(listed *listedRecords, ids *seenIDs, w *engine.Worker) Doubts
 type seenIDs struct {
 	layout   *layout
 	byHash   map[uint64]seenID // The hash covers the topic too.
+	limit    int               // of its length; a deduplicator has the same one
 	forgetAt int               // the length at which forgetOld has work to do
 
 	strayCopies Suspects
@@ -86,7 +87,9 @@ type seenIDs struct {
 }
 
 func newSeenIDs(scanned *layout) *seenIDs {
-	return &seenIDs{layout: scanned, byHash: map[uint64]seenID{}}
+	s := &seenIDs{layout: scanned, byHash: map[uint64]seenID{}, limit: int(scanned.windows.plan.MaxSamples / unique.Values)}
+	s.planSearch()
+	return s
 }
 
 type seenID struct {
@@ -124,8 +127,7 @@ func (s *seenIDs) observe(from stream.Partition, offset int64, idHash uint64, ev
 func keyInPeriod(idHash uint64, period int64) uint64 { return idHash + uint64(period) }
 
 func (s *seenIDs) remember(key uint64, seen seenID) {
-	limit := s.layout.windows.plan.MaxSamples / unique.Values // A deduplicator has the same one.
-	if _, isKnown := s.byHash[key]; !isKnown && int64(len(s.byHash)) >= limit {
+	if _, isKnown := s.byHash[key]; !isKnown && len(s.byHash) >= s.limit {
 		s.isFull = true
 		return
 	}
@@ -135,11 +137,18 @@ func (s *seenIDs) remember(key uint64, seen seenID) {
 // forgetOld drops the ids that no unread record of the windows can repeat. It is called between two batches.
 // earliestUnread returns the earliest time that such a record can have.
 func (s *seenIDs) forgetOld(earliestUnread func() int64) {
-	const leastWorthSearching = 1 << 16
-	if len(s.byHash) < max(s.forgetAt, leastWorthSearching) {
+	if len(s.byHash) < s.forgetAt {
 		return
 	}
 	neededFrom := warned.Earlier(earliestUnread(), s.layout.windows.plan.LongestWithin())
 	maps.DeleteFunc(s.byHash, func(_ uint64, seen seenID) bool { return seen.eventTime < neededFrom })
-	s.forgetAt = 2 * len(s.byHash)
+	s.planSearch()
+}
+
+// planSearch sets forgetAt. A search is due before the table is full, but only after enough new ids to be worth its time.
+func (s *seenIDs) planSearch() {
+	const leastWorthSearching = 1 << 16
+	kept := len(s.byHash)
+	halfOfTheRoom := max((s.limit-kept)/2, s.limit/16, 1)
+	s.forgetAt = kept + min(max(kept, leastWorthSearching), halfOfTheRoom)
 }

@@ -27,8 +27,9 @@ func (j *Job) findStrayCopies(ctx context.Context) error {
 		return err
 	}
 	j.doubts = Doubts{StrayCopies: ids.strayCopies, HasUncomparedIDs: ids.isFull}
-	if run.plan.LeavesOutResults() { // A copy can displace a result without raising a count.
-		return j.doubts.refusal(j.doubts.StrayCopies.Records > 0)
+	hasStrayCopy := ids.strayCopies.Records > 0
+	if run.plan.LeavesOutResults() && (hasStrayCopy || ids.isFull) { // A copy can displace a result without raising a count.
+		return j.doubts.refusal(hasStrayCopy)
 	}
 	return nil
 }
@@ -37,24 +38,21 @@ func (j *Job) findStrayCopies(ctx context.Context) error {
 // copy.
 func (j *judge) checkRaisedCount(r *stream.Result, doubts *Doubts) error {
 	times := TimesIn(j.facts.plan, r)
-	refusal := doubts.refusal(doubts.StrayCopies.Times.Overlap(stream.BadRecords, times.From, times.To))
-	if refusal != nil && r.Count > j.sink.inSink.of(j.ids.sinkID(r)).Count {
-		return refusal
+	hasStrayCopy := doubts.StrayCopies.Times.Overlap(stream.BadRecords, times.From, times.To)
+	if (hasStrayCopy || doubts.HasUncomparedIDs) && r.Count > j.sink.inSink.of(j.ids.sinkID(r)).Count {
+		return doubts.refusal(hasStrayCopy)
 	}
 	return nil
 }
 
-// refusal returns why no record may be added to some windows, or nil if they are known to have no stray copy.
-func (d *Doubts) refusal(haveStrayCopy bool) error {
-	switch {
-	case haveStrayCopy:
-		return stream.Stopf("some records, such as %s, would count twice, because they repeat one that is in another partition "+
-			"or that unique has forgotten. Raise unique.within if they only came late. If they are in another partition, leave "+
-			"them out with where, or add $partition to unique to count both. An audit names the windows that can be repaired",
-			d.StrayCopies.Example)
-	case d.HasUncomparedIDs:
+// refusal returns why no record may be added to windows that have a stray copy, or else ids that were not compared.
+func (d *Doubts) refusal(hasStrayCopy bool) error {
+	if !hasStrayCopy {
 		return stream.Stopf("the range has more ids than max_samples allows to compare, so a retry that unique misses could " +
 			"count twice. Backfill a shorter range, or raise max_samples")
 	}
-	return nil
+	return stream.Stopf("some records, such as %s, would count twice, because they repeat one that is in another partition "+
+		"or that unique has forgotten. Raise unique.within if they only came late. If they are in another partition, leave "+
+		"them out with where, or add $partition to unique to count both. An audit names the windows that can be repaired",
+		d.StrayCopies.Example)
 }

@@ -3,6 +3,7 @@ package member
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
@@ -22,8 +23,12 @@ type cursor struct {
 	began            bool  // some records have come
 	recentShown      bool  // the records at the partition's end have been shown to its topic's check (recent.go)
 	paused           bool  // the worker wants no records for now
-	rests            bool  // the partition is not fetched for a moment, because its broker could not read it (rest.go)
-	failures         int   // how often that has happened since the last record
+
+	// The following fields let the partition rest if its broker cannot read it (rest.go).
+
+	rests    bool      // the partition is not fetched for a moment
+	failures int       // how many fetches in a row have failed
+	failedAt time.Time // when the last one did
 
 	// The following fields let the partition wait for a writer schema (schemawait.go).
 
@@ -57,7 +62,7 @@ func (r *reader) advance(id stream.Partition, cur *cursor, f kgo.FetchPartition)
 	expectedOffset := cur.nextOffset
 	cur.nextOffset = f.Records[len(f.Records)-1].Offset + 1
 	cur.began = true
-	cur.failures = 0
+	r.noteRecovery(cur)
 
 	// Aborted transactions leave gaps in the offsets too, and CheckGaps tells those from the holes of compaction. For a
 	// hole, it returns an error of the kind retry.Gone, and notes the hole for later memberships.

@@ -21,6 +21,8 @@ const (
 	restLength = time.Second
 	// lastingFailures is after how many fetches in a row the error is reported.
 	lastingFailures = 10
+	// recoveredAfter is how long after a failure the next one begins a new row. kgo does not report a fetch without records.
+	recoveredAfter = time.Minute
 )
 
 // isOfUnreadableLog reports whether a broker has failed to read the log of one partition.
@@ -30,6 +32,10 @@ func isOfUnreadableLog(fetchErr kgo.FetchError) bool {
 
 // rest pauses a partition for a moment, and reports its error if that lasts.
 func (r *reader) rest(id stream.Partition, cur *cursor, cause error) {
+	if time.Since(cur.failedAt) > recoveredAfter {
+		cur.failures = 0
+	}
+	cur.failedAt = time.Now()
 	cur.failures++
 	if cur.failures >= lastingFailures {
 		f := finding.Problem(finding.TopicsUnusable, "Topic %s, partition %d cannot be fetched at offset %d: %s",
@@ -45,6 +51,14 @@ func (r *reader) rest(id stream.Partition, cur *cursor, cause error) {
 		_ = cluster.Pause(r.ctx, restLength)
 		r.send(change{kind: endRest, id: id})
 	})
+}
+
+// noteRecovery ends the problem of a partition that has brought records again. Any other partition reports its own anew.
+func (r *reader) noteRecovery(cur *cursor) {
+	if cur.failures >= lastingFailures {
+		r.Problems.ClearExcept(finding.TopicsUnusable)
+	}
+	cur.failures = 0
 }
 
 // endRests lets the client fetch some partitions again.

@@ -237,6 +237,7 @@ func TestPartitionThatItsBrokerCannotRead(t *testing.T) {
 			w.play(260, 320, "t-good", "t-bad")
 			time.Sleep(2 * time.Second)
 			w.wantResults("t-bad", "6 6 6 6 6")
+			w.WantNoLog(p.ProblemsOf("p"), "topics-unusable")
 			w.WantNoLog(p.Log.String(), "group-rejoined")
 			_ = p.Stop()
 
@@ -247,6 +248,53 @@ func TestPartitionThatItsBrokerCannotRead(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			w.wantResults("t-good", "6 6 6 6 6 6")
 			w.WantLog(p.ProblemsOf("p"), "topics-unusable: Topic t-bad", code.Message)
+		}))
+	}
+}
+
+func TestPassingFailuresOfASilentPartitionDoNotAddUp(t *testing.T) {
+	world.InVirtualTime(t, func(t *testing.T) {
+		w := newTroubled(t)
+		p := program.LaunchSpec(w.World, troubledSpec("", countPerMinute))
+		defer p.Stop()
+		w.play(0, 20, "t-good", "t-bad")
+		for range 4 {
+			passing := w.Fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch}, Topic: "t-bad", Err: kerr.UnknownServerError, Count: 3})
+			time.Sleep(3 * time.Minute)
+			if passing.Hits() != 3 {
+				t.Fatalf("%d fetches have failed, want 3", passing.Hits())
+			}
+		}
+		w.WantNoLog(p.Log.String(), "topics-unusable")
+	})
+}
+
+// kgo stops fetching a partition at a batch that is too large, so it has to be restarted even if the second look fails.
+func TestLargeBatchBesideFurtherTrouble(t *testing.T) {
+	for name, addTrouble := range map[string]func(*troubled){
+		"the second fetch fails": func(w *troubled) {
+			isSecondLook := func(q kmsg.Request) bool { return q.(*kmsg.FetchRequest).MaxWaitMillis == 0 }
+			fault := w.Fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch}, Topic: "t-bad", Err: kerr.UnknownServerError, When: isSecondLook})
+			defer w.Await("the second fetch", func() bool { return fault.Hits() > 0 })
+			appendBatch(w.World, badPartition, zeroBatch(cluster.MaxBatch+1))
+		},
+		"the next header is damaged": func(w *troubled) {
+			w.alsoChanges.Store(new(func(header []byte) { header[16] = 3 }))
+			appendBatch(w.World, badPartition, zeroBatch(cluster.MaxBatch+1))
+			w.putFragile(100, 130)
+		},
+	} {
+		t.Run(name, world.Virtually(func(t *testing.T) {
+			w := newTroubled(t)
+			p := program.LaunchSpec(w.World, troubledSpec("", countPerMinute))
+			defer p.Stop()
+			w.play(0, 100, "t-good", "t-bad")
+			addTrouble(w)
+			w.play(100, 200, "t-good")
+
+			time.Sleep(2 * time.Second)
+			w.wantResults("t-good", "6 6 6")
+			w.wantPaused(p, "larger than 32 MiB")
 		}))
 	}
 }
