@@ -25,11 +25,11 @@ func TestReleasedACLs(t *testing.T) {
 			}
 		}
 	}
-	f("acls-only-fifth.json", "spec.yaml", "--only", "whole")
-	f("acls-backfill-sixth.json", "spec.yaml", "--for", "backfill", "--only", "whole")
-	f("acls-export-sixth.json", "export.yaml")
+	f("acls-only-0.5.0.json", "spec.yaml", "--only", "whole")
+	f("acls-backfill-0.6.0.json", "spec.yaml", "--for", "backfill", "--only", "whole")
+	f("acls-export-0.6.0.json", "export.yaml")
 	for _, command := range []string{"audit", "explain"} {
-		f("acls-audit-seventh.json", "spec.yaml", "--for", command, "--only", "whole")
-		f("acls-audit-export-seventh.json", "export.yaml", "--for", command)
+		f("acls-audit-0.7.0.json", "spec.yaml", "--for", command, "--only", "whole")
+		f("acls-audit-export-0.7.0.json", "export.yaml", "--for", command)
 	}
 }

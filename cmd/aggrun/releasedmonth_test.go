@@ -79,7 +79,7 @@ func TestReleasedMonth(t *testing.T) {
 			s.removeCommitted("group.days")
 			s.must("run", "-f", s.spec(monthPipelines), "--until-end", "--close-open")
 			// Releases before 0.6.0 store no warnings, so the windows that they leave open may be marked as uncertain.
-			mayBeMarked := slices.Contains([]string{"third.jsonl", "fourth.jsonl", "fifth.jsonl"}, filepath.Base(file))
+			mayBeMarked := slices.Contains([]string{"0.3.0.jsonl", "0.4.0.jsonl", "0.5.0.jsonl"}, filepath.Base(file))
 			for _, sink := range monthSinks {
 				s.checkPeriods(sink, want[sink])
 				for _, r := range s.records(sink) {

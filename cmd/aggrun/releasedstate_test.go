@@ -23,7 +23,7 @@ import (
 // release was stopped while windows were open: topics, schemas, results, dead
 // letters, and the committed offsets with their metadata.
 
-var recordAs = flag.String("record", "", "store the state that this version leaves as `NAME`, at a release")
+var recordAs = flag.String("record", "", "store the state that this release leaves, under its `VERSION`")
 
 // statePipelines are the pipelines of the states. The first one gives no grace,
 // whose default was 0s in the first release. So it also checks that a changed spec
@@ -62,7 +62,7 @@ var stateChecks = []stateCheck{
 func either(fields map[string]any) bool { return fields["job"] == "api" || fields["app"] == "api" }
 
 // beforeEither are the states of releases that had the rule of bothAndEither.
-var beforeEither = []string{"first.jsonl", "second.jsonl"}
+var beforeEither = []string{"0.1.0.jsonl", "0.2.0.jsonl"}
 
 // bothAndEither is that condition in releases where true or missing was missing.
 func bothAndEither(fields map[string]any) bool {

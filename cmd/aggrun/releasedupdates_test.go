@@ -102,7 +102,7 @@ func TestReleasedUpdates(t *testing.T) {
 			s.checkTotals("site-reversed", s.records("site-reversed"), site)
 			s.checkSales(tills)
 			s.checkPendingRevisions(revisedBefore)
-			s.checkBackfillIsDone(path, filepath.Base(file) == "fourth.jsonl")
+			s.checkBackfillIsDone(path, filepath.Base(file) == "0.4.0.jsonl")
 		})
 	}
 }

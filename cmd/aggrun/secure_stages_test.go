@@ -91,7 +91,7 @@ func TestEndToEndSecureBackfillOfASecondStage(t *testing.T) {
 	}
 
 	// Without the commits, nothing says that both shards have begun with the first window.
-	s.grant(s.parseACLs(s.releasedStages("acls-backfill-fifth.json"))...)
+	s.grant(s.parseACLs(s.releasedStages("acls-backfill-0.5.0.json"))...)
 	denied := backfill("2 stage-not-followed,start-estimated", "2 stage-not-followed", "2 stage-not-followed")
 	s.wantPrinted(denied, "The commits of pipeline parts cannot be read in full", "Allow Describe on its consumer group and its source topics")
 

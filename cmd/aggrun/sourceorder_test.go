@@ -146,7 +146,7 @@ func TestUpgradeAndRearrangeSourcesAtOnce(t *testing.T) {
 
 			// Release 0.4.0 has stored only a hash of what an argument means in all sources. It cannot be checked without
 			// the source that is removed, so that pipeline has to run once with its old spec.
-			if filepath.Base(file) == "fourth.jsonl" {
+			if filepath.Base(file) == "0.4.0.jsonl" {
 				s.must("run", "-f", base, "--until-end", "--only", "removed")
 			}
 			s.finishApril(next, rearrangements)

@@ -41,7 +41,7 @@ func (s *stage) printedACLs(path string, flags ...string) []acls.ACL {
 func TestACLsOfEarlierStages(t *testing.T) {
 	s := newStage(t)
 	got := s.printedACLs(s.spec(s.releasedStages("spec.yaml")))
-	want := s.parseACLs(s.releasedStages("acls.json"))
+	want := s.parseACLs(s.releasedStages("acls-0.4.0.json"))
 	samePermission := func(a, b acls.ACL) bool {
 		a.Why = b.Why
 		return a == b
@@ -78,9 +78,9 @@ func TestEndToEndSecureStages(t *testing.T) {
 		only     string
 		follows  bool
 	}{
-		"released ACLs of the spec":  {"acls.json", "parts,whole", true},
-		"released ACLs of one stage": {"acls-only.json", "whole", false},
-		"ACLs of one stage in 0.5.0": {"acls-only-fifth.json", "whole", true},
+		"released ACLs of the spec":  {"acls-0.4.0.json", "parts,whole", true},
+		"released ACLs of one stage": {"acls-only-0.4.0.json", "whole", false},
+		"ACLs of one stage in 0.5.0": {"acls-only-0.5.0.json", "whole", true},
 		"current ACLs of one stage":  {"", "whole", true},
 	} {
 		t.Run(name, func(t *testing.T) {

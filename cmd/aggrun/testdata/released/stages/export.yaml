@@ -1,5 +1,5 @@
-# A pipeline with an export. acls-export-sixth.json is what 782457ec printed for it, with the command in spec.yaml.
-# 40d32352 printed acls-audit-export-seventh.json, both with --for audit and with --for explain.
+# A pipeline with an export. acls-export-0.6.0.json is what that release printed for it, with the command in spec.yaml.
+# acls-audit-export-0.7.0.json was printed both with --for audit and with --for explain.
 databases: {main: {postgres: {env: DATABASE_URL}}}
 pipelines:
   usage:

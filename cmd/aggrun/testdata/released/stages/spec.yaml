@@ -1,9 +1,8 @@
-# The two-stage recipe of 6f69b2dc. The JSON files are what that release printed for
+# The two-stage recipe of 0.4.0. Each JSON file is what the release in its name printed for
 #   aggrun acls -f spec.yaml --group MY-group --principal User:aggrun --format json
-# without and with --only whole. 1531f0f6 printed the same permissions without --only, and acls-only-fifth.json with it.
-# acls-backfill-fifth.json is what 1531f0f6 printed with --for backfill --only whole.
-# 782457ec printed acls-backfill-sixth.json with those flags, and the same permissions as 1531f0f6 without --for.
-# 40d32352 printed acls-audit-seventh.json with --only whole, both with --for audit and with --for explain.
+# acls-only-* were printed with --only whole, and acls-backfill-* with --for backfill --only whole.
+# acls-audit-0.7.0.json was printed with --only whole, both with --for audit and with --for explain.
+# 0.5.0 printed the same permissions as 0.4.0 without --only, and 0.6.0 the same as 0.5.0 without --for.
 pipelines:
   parts:
     source: {topics: MY-clicks, format: json}
