@@ -1,4 +1,4 @@
-# Checked by `make lint`. A modest set: each linter finds mistakes, none argues about taste.
+# Checked by `make check NAME=lint`. A modest set: each linter finds mistakes, none argues about taste.
 version: "2"
 
 run:

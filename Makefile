@@ -10,7 +10,6 @@ DIST       = dist
 .PHONY: help
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
-	@echo "Short for a check in full size:" $(SAME_NAME) $(WITH_SUFFIX) verify-real costs | fold -s -w 100
 
 .PHONY: build
 build: ## bin/aggrun
@@ -73,17 +72,3 @@ zones: ## replace the built-in time zone data by this machine's, or by that in F
 release: ## dist/: archives, images, the Helm chart and their checksums, for all platforms or for some (ONLY=linux/amd64)
 	rm -rf "$(DIST)"
 	GO="$(GO)" $(GO) run ./internal/tools/release -out "$(DIST)" -bill "$(CYCLONEDX)" -only "$(ONLY)"
-
-# Aliases of `make check NAME=... SIZE=full`.
-SAME_NAME = test test-long race vet vet-others lint page simulate exhaustive faults error-codes mutants client-mutants \
-	mutants-apply fuzz e2e-real e2e-secure documents vulncheck
-WITH_SUFFIX = expressions-check mirror-check counters-check telemetry-check sessions-check schemas-check snapshots-check \
-	spans-check metrics-check workflows-check deploy-check
-
-.PHONY: $(SAME_NAME) $(WITH_SUFFIX) verify-real costs
-$(SAME_NAME) $(WITH_SUFFIX):
-	@$(CHECKS_CMD) -size full $(@:-check=)
-verify-real:
-	@$(CHECKS_CMD) -size full verify
-costs:
-	@$(CHECKS_CMD) -size full trial-costs

@@ -2,7 +2,7 @@
 
 The source has usage events in JSON, which are added up for each customer and hour. The CPU time of an audit is compared
 with that of a backfill that replaces all of the same results. Memory is compared with that for a tenth of the records,
-which yield as many results. Only aggrun's own process is measured. `make costs` compares live workers.
+which yield as many results. Only aggrun's own process is measured. The check trial-costs compares live workers.
 """
 
 import json

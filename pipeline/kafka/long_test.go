@@ -1,6 +1,6 @@
 package kafka
 
-// longOnly are the tests that make test-long runs and go test does not, unless -run names them. The
+// longOnly are the tests that the check test-long runs and go test does not, unless -run names them. The
 // comments say which tests cover the same features in the quick size.
 var longOnly = []string{
 	// TestAdviceForStringInAnotherSchema, TestSelectedFields, TestRenamedFieldOfAnotherType in startup/preflight

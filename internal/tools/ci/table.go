@@ -5,7 +5,7 @@ package main
 import "slices"
 
 // checks are all checks. They start in this order, as far as their pace allows, so the long ones of a pace come first.
-// Variables such as N, ONLY and OLD come from the user: `make simulate N=500`.
+// Variables such as N, ONLY and OLD come from the user: `make check NAME=simulate N=500`.
 var checks = slices.Concat(ofTests, onKafka, ofCode)
 
 // ofTests are tests on the embedded broker.

@@ -70,12 +70,11 @@ func TestForgottenChecksAreFound(t *testing.T) {
 	f(r, without("sessions"), ".ci/results/sessions.py is in no row")
 	f(r, without("page"), ".ci/integrations/page/use.js is in no row")
 	f(r, without("client-mutants"), "mutants client is in no row")
-	f(r, without("lint"), "make lint is no alias")
 	f(r, append(without(""), check{name: "new", doc: "new", pace: alone, full: "true"}), "new has no small size")
 	f(r, append(without(""), check{name: "new", doc: "new", pace: alone, small: "true"}), "new has no full size")
 	more := repository{maps.Clone(r.text), r.scripts}
 	more.text["Makefile"] += "new-check: build\n\ttrue\n"
-	f(more, checks, "make new-check is no alias")
+	f(more, checks, "make new-check is not among the tools")
 }
 
 // TestEveryCommit names what must not move to the nightly run.
@@ -117,7 +116,7 @@ func (r repository) problems(rows []check) (found []string) {
 	for _, script := range r.unused(commands) {
 		found = append(found, script+" is in no row, and no script of a row uses it: add one to table.go")
 	}
-	return append(found, targetProblems(r.text["Makefile"], names)...)
+	return append(found, targetProblems(r.text["Makefile"])...)
 }
 
 func rowProblems(c check, twice bool) (found []string) {
@@ -176,21 +175,11 @@ var tools = []string{
 	"kafka-up", "kafka-down", "secure-up", "secure-down", "postgres-up", "postgres-down", "connect-up", "connect-down",
 }
 
-// targetProblems wants each other target to be an alias of a row.
-func targetProblems(makefile string, rows map[string]bool) (found []string) {
-	makefile = strings.ReplaceAll(makefile, "\\\n", " ")
-	rowOf := map[string]string{}
-	for _, m := range regexp.MustCompile(`(?m)^([a-z][\w.-]*):.*\n(?:\t@\$\(CHECKS_CMD\) -size full (\S+)\n)?`).FindAllStringSubmatch(makefile, -1) {
-		rowOf[m[1]] = m[2]
-	}
-	for _, m := range regexp.MustCompile(`(?m)^(?:SAME_NAME|WITH_SUFFIX) =(.*)`).FindAllStringSubmatch(makefile, -1) {
-		for target := range strings.FieldsSeq(m[1]) {
-			rowOf[target] = strings.TrimSuffix(target, "-check")
-		}
-	}
-	for target, row := range rowOf {
-		if !rows[row] && !slices.Contains(tools, target) {
-			found = append(found, fmt.Sprintf("make %s is no alias of a row: put its commands into table.go", target))
+// targetProblems finds the other targets, which could hold a check that never runs.
+func targetProblems(makefile string) (found []string) {
+	for _, m := range regexp.MustCompile(`(?m)^([a-z][\w.-]*):`).FindAllStringSubmatch(makefile, -1) {
+		if !slices.Contains(tools, m[1]) {
+			found = append(found, fmt.Sprintf("make %s is not among the tools: if it checks something, put its commands into table.go", m[1]))
 		}
 	}
 	return found

@@ -44,7 +44,7 @@ func (s Suite) skipOthers() error {
 	if Long() {
 		return nil
 	}
-	fmt.Printf("%d tests belong only to the full size: make test-long runs them\n", len(s.LongOnly))
+	fmt.Printf("%d tests belong only to the full size: `make check NAME=test-long SIZE=full` runs them\n", len(s.LongOnly))
 	return flag.Set("test.skip", "^("+strings.Join(s.LongOnly, "|")+")$")
 }
 

@@ -1,6 +1,6 @@
 // Package testsize lets a test run in two sizes, so that `go test ./...` stays quick.
 //
-// By default, a randomized test runs only a few of its cases. With AGGRUN_TEST_LONG=1, which `make test-long` sets, it
+// By default, a randomized test runs only a few of its cases. With AGGRUN_TEST_LONG=1, which the check test-long sets, it
 // runs many. Both sizes use the same seeds and make the same assertions. A test gets its number of cases from Rounds,
 // Seeds or Plays. A package with many slow tests on brokers can also list entire tests in a Suite, so that they run
 // only at full size.

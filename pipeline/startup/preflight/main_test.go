@@ -14,7 +14,7 @@ func TestMain(m *testing.M) {
 	os.Exit(testsize.Suite{M: m, LongOnly: longOnly}.Run())
 }
 
-// longOnly are the tests that make test-long runs and go test does not, unless -run names them. The comments say
+// longOnly are the tests that the check test-long runs and go test does not, unless -run names them. The comments say
 // which tests cover the same features in the quick size.
 var longOnly = []string{
 	// TestAdviceForStringInAnotherSchema, TestSelectedFields, TestRenamedFieldOfAnotherType

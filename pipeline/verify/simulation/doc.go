@@ -90,7 +90,7 @@
 //   - Whether the client drops a callback for lost partitions.
 //
 // A Bound limits the number of faults and switches in a run. A switch is a moment at which the actor that has just
-// acted could continue, but another one acts instead. A full run, `make exhaustive`, tries one fault with any number of
+// acted could continue, but another one acts instead. A full run, the check exhaustive, tries one fault with any number of
 // switches, and two faults with no switch, or with as many as AGGRUN_SWITCHES says. Whatever the bound, any actor may
 // go first in each second, and any may go next when the current one has to wait.
 //

@@ -1,7 +1,7 @@
 //go:build sqlite
 
 // Package sqlcheck tests the expression language by running random queries through both aggrun and SQLite and comparing
-// the results. It needs Python, so it is behind the build tag sqlite. Run it with `make expressions-check`.
+// the results. It needs Python, so it is behind the build tag sqlite. Run it with `make check NAME=expressions`.
 //
 //	seed -> query -> spec -> plan -> decoder -> worker -> results
 //	              -> SQL  -> testdata/answer.py        -> rows

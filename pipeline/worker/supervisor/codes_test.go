@@ -91,7 +91,7 @@ func (o *outcomes) add(row string, log *world.Journal, ended int) {
 	o.count[row][what]++
 }
 
-// oneIn returns of how many cases one is played. make error-codes plays all.
+// oneIn returns of how many cases one is played. The check error-codes plays all.
 func oneIn(quick, long int) int {
 	if os.Getenv("AGGRUN_ALL_CODES") != "" {
 		return 1

@@ -19,7 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The benchmarks here share their process with the broker. "make costs" measures the same cases with
+// The benchmarks here share their process with the broker. The check trial-costs measures the same cases with
 // workers of their own, on a real Kafka.
 
 // readings is a broker with topics of plain JSON, and a pipeline that reads them all.
