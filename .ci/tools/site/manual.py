@@ -3,7 +3,6 @@
 The pages are written for GitHub, so Zensical gets a copy in which links that leave docs/ point at the repository's
 web view. The navigation comes from docs/README.md. The build fails on a broken link or anchor, on a page that
 docs/README.md does not link to, and on a list, table or picture that would work on GitHub but not on the site.
-The addresses in moved.yaml are forwarded to the pages that have replaced them.
 
 SITE_URL is the address at which the site will be published. SITE_REPOSITORY and SITE_REVISION say where links to
 other files lead.
@@ -20,12 +19,10 @@ import markdown
 import yaml
 
 from like_github import LikeGitHub
-from redirects import write_redirects
 
 HERE = Path(__file__).resolve().parent
 INDEX = "README.md"
 LOGO = HERE / "../../../dashboard/page/static/icon.svg"  # that of the status page
-MOVED = ".ci/tools/site/moved.yaml"
 REPOSITORY = os.environ.get("SITE_REPOSITORY", "https://github.com/aggrun/aggrun")
 REVISION = os.environ.get("SITE_REVISION", "main")
 
@@ -129,9 +126,6 @@ def build(root: Path, folder: Path) -> int:
     )
     # Zensical colours every character of a warning separately, which makes a log file unreadable.
     sys.stderr.write(re.sub(r"\x1b\[[0-9;]*m", "", zensical.stderr))
-    if zensical.returncode == 0:
-        moved = yaml.safe_load((root / MOVED).read_text(encoding="utf-8"))
-        write_redirects(moved, folder / config["site_dir"], errors)
     for error in errors:
         print(error, file=sys.stderr)
     return 1 if errors else zensical.returncode

@@ -40,7 +40,6 @@ x[1](y)
 class Build(unittest.TestCase):
     def setUp(self) -> None:
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.write(manual.MOVED, "reference/rules.md: README.md#guides\nwind.md: guides/wind.md\n")
 
     def write(self, name: str, text: str) -> None:
         (self.root / name).parent.mkdir(parents=True, exist_ok=True)
@@ -66,18 +65,6 @@ class Build(unittest.TestCase):
         self.assertIn(f'"{manual.REPOSITORY}/tree/{manual.REVISION}/examples/wind"', page)
         self.assertIn("<code>a || b</code>", page)
         self.assertEqual(re.findall(r'<(?:script|link)[^>]*"(?:https?:)?//[^>]*>', page), [])
-        forwarding = (self.root / "out/html/reference/rules/index.html").read_text(encoding="utf-8")
-        self.assertIn('url=../../#guides"', forwarding)
-        forwarding = (self.root / "out/html/wind/index.html").read_text(encoding="utf-8")
-        self.assertIn('url=../guides/wind/"', forwarding)
-
-    def test_wrong_moves(self) -> None:
-        self.write(manual.MOVED, "a.md: rain.md\nb.md: guides/wind.md#rain\nREADME.md: guides/wind.md\n")
-        result = self.build("")
-        self.assertNotEqual(result.returncode, 0, result.stdout)
-        self.assertIn("a.md has moved to rain.md, which is not a page", result.stdout)
-        self.assertIn("b.md has moved to guides/wind.md#rain, but there is no such heading", result.stdout)
-        self.assertIn("README.md is listed as moved, but it exists", result.stdout)
 
     def test_missing_page(self) -> None:
         self.fails("[a](rain.md)", "rain.md, which is not in the repository")
