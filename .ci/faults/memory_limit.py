@@ -1,16 +1,13 @@
 """Very many groups on a real Kafka.
 
-Each part but the two below runs a pipeline whose state grows with a random id, beside a healthy one, under a limit of 512 MB.
+Each part but `growth` runs a pipeline whose state grows with a random id, beside a healthy one, under a limit of 512 MB.
 The first has to stop with its message, and the second has to get every result right. The check needs no control group:
-it names the limit by --memory-limit or GOMEMLIMIT, and compares it with the peak resident memory that Linux reports.
+it names the limit in AGGRUN_MEMORY_LIMIT, and compares it with the peak resident memory that Linux reports.
 
-growth   request ids get the warning about growing groups, and a million devices and 20,000 users do not.
-upgrade  release 0.4.0, in $OLD_0_4, has sent the groups beyond 10,000 of a month to the dead-letter topic, and this one
-         finishes the month.
+In `growth`, request ids get the warning about growing groups, and a million devices and 20,000 users do not.
 """
 
 import collections
-import json
 import os
 import random
 import re
@@ -19,14 +16,12 @@ from pathlib import Path
 
 import harness
 from harness import WORK, Object, expect
-from workers import delete_records
 
 LIMIT = 512_000_000
 PARTITIONS = 4
 START = 1_710_028_800_000  # 10 March 2024, in ms
 RUNAWAYS: dict[str, Object] = {
     "groups": {"group_by": "id"},
-    "gomemlimit": {"group_by": "id"},
     "two": {"group_by": "id"},
     "snapshots": {"group_by": "id", "window": "1d", "max_replay": 1_000_000},
     "commit": {"group_by": "id", "window": "1m", "aggregates": {"middle": "median(v)"}},
@@ -40,7 +35,7 @@ RUNAWAYS: dict[str, Object] = {
         "aggregates": {"used": "increase(v)"},
     },
 }
-OPTIONS = harness.options((*RUNAWAYS, "growth", "upgrade"), records=2_400_000)
+OPTIONS = harness.options((*RUNAWAYS, "growth"), records=2_400_000)
 
 
 def send_requests(
@@ -80,9 +75,8 @@ def runaway(part: str, topic: str, want: collections.Counter[tuple[int, int]]) -
         for p, own in settings.items()
     }
     flags = ["--group", name, "--listen", "127.0.0.1:0", "--pprof"]
-    variable = "GOMEMLIMIT" if part == "gomemlimit" else "AGGRUN_MEMORY_LIMIT"
     log = WORK / f"{name}.log"
-    worker = harness.start(harness.write_spec(name, pipelines), log, *flags, env=os.environ | {variable: str(LIMIT)})
+    worker = harness.start(harness.write_spec(name, pipelines), log, *flags, env=os.environ | {"AGGRUN_MEMORY_LIMIT": str(LIMIT)})
 
     def stopped() -> list[str]:
         worker.expect_running()
@@ -155,69 +149,13 @@ def growth(topic: str) -> None:
     print("ok  growth: only the request ids get a warning")
 
 
-def upgrade(name: str, records_are_gone: bool) -> None:
-    users = 12_000
-    harness.create_topics([name], 1, {"retention.ms": str(2 * 86_400_000)})
-    source = {"topics": name, "format": "json", "time": {"field": "at", "unit": "ms"}}
-    sink = {"topic": f"{name}-out", "config": harness.FOR_EVER}
-    spec = harness.write_spec(
-        name,
-        {
-            name: {
-                "source": source,
-                "group_by": "user",
-                "window": "1mo",
-                "aggregates": {"total": "sum(v)"},
-                "sink": sink,
-            }
-        },
-    )
-
-    def visit(day: int) -> None:
-        producer = harness.producer()
-        for user in range(users):
-            producer.produce(
-                name, json.dumps({"user": user, "v": 1, "at": START + day * 86_400_000})
-            )
-        expect(producer.flush(harness.PATIENCE) == 0, "records were not sent")
-
-    visit(0)
-    harness.aggrun("run", spec, "--until-end", program=os.environ["OLD_0_4"])
-    if records_are_gone:
-        delete_records(name)
-    visit(1)
-    log = harness.run_to_end(spec)
-
-    totals = collections.Counter(r["total"] for r in harness.results(f"{name}-out"))
-    expect(
-        totals == ({2: 10_000, 1: 2_000} if records_are_gone else {2: users}), totals
-    )
-    expect(
-        len(harness.messages(f"{name}-dead-letter")) == 2_000,
-        "only the release may have written dead letters",
-    )
-    expect(
-        "do not resend" in log and ("are still left out" in log) == records_are_gone,
-        log,
-    )
-    print(
-        f"ok  upgrade {'without' if records_are_gone else 'with'} the first records: users by total {dict(totals)}"
-    )
-
-
 def main() -> None:
     topic = harness.unique("memory")
     with harness.cleaning_up(topic):
-        if "upgrade" in OPTIONS.parts:
-            upgrade(f"{topic}-kept", records_are_gone=False)
-            upgrade(f"{topic}-gone", records_are_gone=True)
         want: collections.Counter[tuple[int, int]] = collections.Counter()
+        harness.create_topics([topic], PARTITIONS, harness.FOR_EVER)
+        send_requests(topic, 0, OPTIONS.records, want)
         for part in OPTIONS.parts:
-            if part == "upgrade":
-                continue
-            if not want:
-                harness.create_topics([topic], PARTITIONS, harness.FOR_EVER)
-                send_requests(topic, 0, OPTIONS.records, want)
             if part == "growth":
                 growth(topic)
             else:

@@ -8,7 +8,6 @@ mirror    --start reads a copy of the source that lacks the first days
 usage     a month of usage with kills, expired records and a customer whom the table does not know
 repair    the same on a topic that keeps its records, followed by a fixed table and a backfill
 upgrade   the program in $OLD and this one take turns at a month, which neither adds nor loses a warning
-dropped   the same turns with release 0.5.0 in $OLD_0_5, which drops warnings from the checkpoints
 """
 
 import collections
@@ -269,7 +268,8 @@ def repair(name: str) -> None:
     expect(len(harness.messages(f"{name}-1d")) + len(harness.messages(f"{name}-1mo")) == written, "a second backfill writes again")
 
 
-def take_turns(p: Usage, old: str, expires: bool) -> None:
+def take_turns(p: Usage, expires: bool) -> None:
+    old = os.environ["OLD"]
     for first, last, program in [(1, 2, old), (3, 6, AGGRUN), (7, 10, old), (11, 20, AGGRUN), (21, 32, AGGRUN)]:
         p.send_days(first, last)
         said = p.run(program=program)
@@ -282,28 +282,9 @@ def take_turns(p: Usage, old: str, expires: bool) -> None:
 def upgrade(name: str) -> None:
     for topic, config, expires in [(name, harness.FOR_EVER, False), (name + "-cut", TWO_DAYS, True)]:
         p = Usage(topic, OPTIONS.customers, config)
-        take_turns(p, os.environ["OLD"], expires)
+        take_turns(p, expires)
         p.judge("1d", DAYS, {october(3): {"lookup-misses"}})
         p.judge("1mo", MONTH, {october(1): {"lookup-misses"}})
-
-
-def upgrade_from_0_5(name: str) -> None:
-    """The old program drops the warning about the 3rd from the checkpoints, and the month still must not look exact."""
-    old = os.environ["OLD_0_5"]
-    month_in_doubt = {october(1): {"windows-uncertain", "lookup-misses", "lookup-misses,windows-uncertain"}}
-
-    p = Usage(name, OPTIONS.customers, harness.FOR_EVER)
-    take_turns(p, old, expires=False)
-    p.judge("1mo", MONTH, month_in_doubt)
-    open_at_upgrades = {october(day): {"", "windows-uncertain"} for day in (2, 10)}
-    p.judge("1d", DAYS, open_at_upgrades | {october(3): {"lookup-misses"}})
-
-    # These days are older than the retention, so the new program cannot know that the old one began on a complete log.
-    p = Usage(name + "-cut", OPTIONS.customers, TWO_DAYS)
-    take_turns(p, old, expires=True)
-    p.judge("1mo", MONTH, month_in_doubt)
-    in_doubt = {october(day): {"", "windows-uncertain"} for day in (2, *range(10, 32))}
-    p.judge("1d", DAYS, in_doubt | {october(3): {"lookup-misses"}})
 
 
 PARTS: dict[str, Callable[[str], None]] = {
@@ -315,7 +296,6 @@ PARTS: dict[str, Callable[[str], None]] = {
     "usage": usage,
     "repair": repair,
     "upgrade": upgrade,
-    "dropped": upgrade_from_0_5,
 }
 OPTIONS = harness.options(PARTS, customers=300)
 

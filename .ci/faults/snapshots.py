@@ -2,8 +2,7 @@
 
 month     a month over a source that keeps two days; workers are killed, and read records are deleted
 lost      state that is gone gives a replay while the records are there, else a stop; its advice works
-releases  workers of the program in $OLD and new ones take over from each other; set OLD_MAX_GROUPS=10000 if that
-          program is 0.4.0 or earlier
+releases  workers of the program in $OLD and new ones take over from each other
 restart   how soon results resume with many records in the open window; only if it is named
 """
 
@@ -22,8 +21,6 @@ from workers import delete_records, start_and_kill
 
 OPTIONS = harness.options(["month", "lost", "releases"], kills=5, records=int(os.environ.get("RECORDS", 50_000_000)))
 PRODUCER = harness.producer({"linger.ms": 50, "queue.buffering.max.messages": 1_000_000})
-MAX_GROUPS = 1_000_000  # the default of max_groups
-OLD_MAX_GROUPS = int(os.environ.get("OLD_MAX_GROUPS", MAX_GROUPS))  # its default in $OLD
 DAY = 86_400
 MARCH = int(datetime.datetime(2024, 3, 1, tzinfo=datetime.UTC).timestamp())
 
@@ -126,35 +123,26 @@ def lost() -> str:
 
 
 def releases() -> str:
-    take_turns(sets_limit=False, lists_fields=True)
-    take_turns(sets_limit=True, lists_fields=False)
-    return take_turns(sets_limit=True, lists_fields=True)
+    take_turns(lists_fields=False)
+    take_turns(lists_fields=True)
+    return "old, new, new, old, new, new, old in one window: the sums are exact"
 
 
-def take_turns(sets_limit: bool, lists_fields: bool) -> str:
-    """Releases with different defaults of max_groups use each other's snapshots here only if the spec sets that limit.
-
-    Unless the spec lists its fields, older releases leave out numeric strings, so this one reads their records again.
-    """
+def take_turns(lists_fields: bool) -> None:
+    """Unless the spec lists its fields, 0.9.0 leaves out numeric strings, so this release reads its records again."""
     selection = ", fields: [kwh, volt]" if lists_fields else ""
-    limit = f", max_groups: {MAX_GROUPS}" if sets_limit else ""
-    same_limit = sets_limit or OLD_MAX_GROUPS == MAX_GROUPS
     old = os.environ["OLD"]
-    with Pipeline("releases", "group_by: meter, operations: [sum], max_replay: 20000, window: 8760h" + limit, 3650, selection) as p:
-        records, old_has_snapshots = [], False
+    with Pipeline("releases", "group_by: meter, operations: [sum], max_replay: 20000, window: 8760h", 3650, selection) as p:
+        records = []
         for turn, program in enumerate([old, AGGRUN, AGGRUN, old, AGGRUN, AGGRUN, old]):
             some = days(0, 25) if turn == 0 else days(24 + turn, 25 + turn)
             records += some
             p.put(some)
             log = p.run(*(["--close-open"] if turn == 6 else []), program=program)
-            if turn == 0:
-                old_has_snapshots = p.state in harness.topics()
             is_upgrade = turn == 1  # The older release reads too few records in turn 3 to replace the snapshot.
-            shares_snapshots = old_has_snapshots and same_limit and (lists_fields or not is_upgrade)
-            restores = turn > 0 if shares_snapshots else turn in (2, 5)
+            restores = turn > 0 and (lists_fields or not is_upgrade)
             expect(("restored open windows" in log) == restores, f"restore in turn {turn}")
         expect_month(p, records)
-        return f"old, new, new, old, new, new, old in one window, old {'with' if old_has_snapshots else 'without'} snapshots: the sums are exact"
 
 
 def restart() -> str:

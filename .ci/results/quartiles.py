@@ -1,4 +1,4 @@
-"""Checks kafka-aggregator's seven statistics against Python, and against the program in $OLD, which has to be 0.7.0 or later.
+"""Checks kafka-aggregator's seven statistics against Python, and against the program in $OLD.
 
 The windows have 1 to 300 records, with missing values, both zeros, infinities and ties. It has these parts:
 

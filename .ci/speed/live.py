@@ -1,12 +1,12 @@
-"""Compares what a whole observatory costs with the program in $OLD, which is release 0.8.0. It needs Linux.
+"""Compares what a whole observatory costs with the last release, in $OLD. It needs Linux.
 
 live     all topics send at the pace of the clock, and the workers and a read-only consumer run side by side
 backlog  the topics of the mirror hold some minutes of records, and the programs take turns
 copies   as live, with one and with three copies of every topic
 
-Each pipeline computes kafka-aggregator's seven statistics for each second, from Avro to Avro. 0.8.0 has no arrays, so it reads
-the flat form of the topics, in which each element is a field. Today's program reads both forms, and has to write the same
-results for the flat one. The shapes of --topics topics are generated, unless --shapes names a file of them (see harness/shapes.py).
+Each pipeline computes kafka-aggregator's seven statistics for each second, from Avro to Avro. Both programs read the topics with
+arrays, and their flat form, in which each element is a field. They have to write the same results.
+The shapes of --topics topics are generated, unless --shapes names a file of them (see harness/shapes.py).
 
 Each figure is a median, and covers only the program's own process. To measure the portable code, name a program that was built
 with `-tags purego` in $AGGRUN.
@@ -37,23 +37,19 @@ from shapes import Shape, Topic
 OPTIONS = harness.options(["live", "backlog", "copies"], runs=3, topics=395, seconds=60, minutes=10, seed=1, shapes="")
 SEVEN = ["min", "q1", "mean", "median", "stdev", "q3", "max"]
 WARM_UP = 15  # In these seconds, all but the slowest topics get their first result.
-MOST_FLAT_VALUES = 1400  # 0.8.0 refuses a result with more than 10,000 fields.
+MOST_FLAT_VALUES = 1400  # The schema of a result may have at most 10,000 fields.
 MIRROR_HZ = 50  # The backlog has the topics that send this often.
 MOST_GROWTH = 3.5  # for three times as many topics
 TO_THE_END = ["--until-end", "--close-open"]
 AT_ONCE = {"linger.ms": 0, "batch.num.messages": 1, "enable.idempotence": False, "acks": 1, "queue.buffering.max.messages": 0}
 
-# The goals say how many times less than 0.8.0 each form should need.
-GOALS = {
-    "share of a core, live (%)": {"arrays": 1.3, "flat": 1.0},
-    "peak memory, live (MB)": {"arrays": 2.4, "flat": 1.5},
-    "CPU time of a start (s)": {"arrays": 2.5, "flat": 1.4},
-    "delay of a result (s)": {"arrays": 0.97, "flat": 0.97},  # Commits follow fetches, whose phase differs by chance.
-    "CPU time of the backlog (s)": {"arrays": 1.8, "flat": 1.2},
-    "peak memory of the backlog (MB)": {},
-}
-SHARE, MEMORY, START, DELAY, BACKLOG, BACKLOG_MEMORY = GOALS
-Figures = dict[str, float]  # by the row of GOALS
+SHARE, MEMORY = "share of a core, live (%)", "peak memory, live (MB)"
+START, DELAY = "CPU time of a start (s)", "delay of a result (s)"
+BACKLOG, BACKLOG_MEMORY = "CPU time of the backlog (s)", "peak memory of the backlog (MB)"
+# These say how many times as much as the last release this one may need. Commits follow fetches, whose phase differs by chance.
+LIMITS = {SHARE: 1.25, MEMORY: 1.25, START: 1.25, DELAY: 1.03, BACKLOG: 1.25}
+FORMS = ["flat", "arrays"]
+Figures = dict[str, float]  # by the names above
 
 
 class Site:
@@ -97,8 +93,9 @@ class Contender(NamedTuple):
         source: Object = {"topics": f"{self.site.name}.*", "time": shapes.TIME}
         if self.site.has_arrays:
             source |= {"fields": ["*", "*[:]"], "booleans": True}
-        pipeline = {"source": source, "window": "1s", "operations": SEVEN, "sink": {"topic": self.pipeline + ".{topic}", "partitions": 1}}
-        spec = harness.write_spec(self.pipeline, {self.pipeline: harness.short_wait(pipeline)})  # The older release waits no longer either.
+        pipeline: Object = {"source": source, "window": "1s", "operations": SEVEN, "sink": {"topic": self.pipeline + ".{topic}", "partitions": 1}}
+        pipeline |= {"min_sample_size": 3, "small_sample": "first_value"}  # 0.9.0 has other statistics for one or two values.
+        spec = harness.write_spec(self.pipeline, {self.pipeline: harness.short_wait(pipeline)})  # The last release waits no longer either.
         return harness.command("run", spec, *REGISTRY_FLAGS, *flags, program=self.program)
 
     def digests(self) -> dict[tuple[str, int], bytes]:
@@ -122,20 +119,24 @@ class Contender(NamedTuple):
 
 def line_up(flat: Site, arrays: Site, name: str) -> list[Contender]:
     return [
-        Contender("0.8.0", os.environ["OLD"], flat, f"old-{name}"),
+        Contender("old-flat", os.environ["OLD"], flat, f"old-flat-{name}"),
         Contender("flat", AGGRUN, flat, f"flat-{name}"),
+        Contender("old-arrays", os.environ["OLD"], arrays, f"old-arrays-{name}"),
         Contender("arrays", AGGRUN, arrays, f"arrays-{name}"),
         Contender("read-only", AGGRUN, arrays),
     ]
 
 
 def check_results(contenders: list[Contender]) -> None:
-    """The checks of .ci/results judge the values in arrays. Here it is enough that no window is missing."""
-    want, got, of_arrays = (contender.digests() for contender in contenders if contender.pipeline)
-    expect(want.keys() <= of_arrays.keys(), f"the topics with arrays lack results, such as {sorted(want.keys() - of_arrays.keys())[:3]}")
-    differing = sorted(key for key in want.keys() | got.keys() if got.get(key) != want.get(key))
-    expect(want and not differing, f"{len(differing)} of {len(want)} results differ from those of 0.8.0, such as {differing[:3]}")
-    print(f"ok  {len(want)} results of the flat form have the same bytes as those of 0.8.0", flush=True)
+    """The checks of .ci/results judge the values. Here it is enough that no window is missing, and that the programs agree."""
+    digests = {contender.name: contender.digests() for contender in contenders if contender.pipeline}
+    missing = sorted(digests["flat"].keys() - digests["arrays"].keys())
+    expect(not missing, f"the topics with arrays lack results, such as {missing[:3]}")
+    for form in FORMS:
+        want, got = digests[f"old-{form}"], digests[form]
+        differing = sorted(key for key in want.keys() | got.keys() if got.get(key) != want.get(key))
+        expect(want and not differing, f"{form}: {len(differing)} of {len(want)} results differ from the last release's, such as {differing[:3]}")
+        print(f"ok  {form}: {len(want)} results have the same bytes as those of the last release", flush=True)
 
 
 def play(sites: list[Site], seconds: int) -> None:
@@ -229,12 +230,12 @@ def measure_live(sites: list[Site], contenders: list[Contender]) -> dict[str, Fi
 
 def judge(found: dict[str, Figures]) -> list[bool]:
     verdicts = []
-    for row, old in found["0.8.0"].items():
+    for row in found["arrays"]:
         print(f"    {row}: " + ", ".join(f"{name} {figures[row]:.4g}" for name, figures in found.items() if row in figures))
-        for form, goal in GOALS[row].items():
-            gain = old / found[form][row]
-            verdicts.append(gain >= goal)
-            print(f"{'ok ' if verdicts[-1] else 'BAD'} {form}: {gain:.2f} times less (at least {goal})", flush=True)
+        for form in FORMS if row in LIMITS else []:
+            ratio = found[form][row] / found[f"old-{form}"][row]
+            verdicts.append(ratio <= LIMITS[row])
+            print(f"{'ok ' if verdicts[-1] else 'BAD'} {form}: {ratio:.2f} times as much (at most {LIMITS[row]})", flush=True)
     return verdicts
 
 
@@ -243,7 +244,7 @@ def live(name: str, chosen: list[Shape]) -> list[bool]:
     arrays = Site(f"{name}-arrays", chosen, has_arrays=True)
     contenders = line_up(flat, arrays, name)
     verdicts = judge(measure_live([flat, arrays], contenders))
-    for contender in contenders[:3]:  # They have stopped a moment apart, so one may have written more windows.
+    for contender in contenders[:-1]:  # They have stopped a moment apart, so one may have written more windows.
         processes.run(contender.command(0, *TO_THE_END))
     check_results(contenders)
     return verdicts

@@ -1,6 +1,6 @@
 """Measures how the cost of commands grows with the number of topics, when each topic has another schema and two sinks.
 
-A proxy in front of each registry counts the requests. OLD is release 0.7.0, which asked most questions several times.
+A proxy in front of each registry counts the requests. The last release, in $OLD, shows how many are enough.
 """
 
 import os
@@ -192,7 +192,7 @@ def main() -> None:
         reload_slowly(smaller)
         now, formerly = (start_and_recreate(smaller, program) for program in (harness.AGGRUN, os.environ["OLD"]))
         for what, requests in now.items():
-            judge(2 * requests <= formerly[what], f"{what} makes {requests} requests, and {formerly[what]} with 0.7.0")
+            judge(requests <= 1.25 * formerly[what], f"{what} makes {requests} requests, and {formerly[what]} with the last release (at most 25% more)")
 
         larger = Site(name, 10 * options.topics, options.runs)
         for what, cost in measure(larger, options.runs).items():

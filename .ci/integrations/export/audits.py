@@ -23,7 +23,6 @@ from postgres import PASSWORD, quoted
 from workers import delete_records
 
 EVERYTHING = ["--from", "earliest", "--to", "latest"]
-OLD_0_8 = os.environ["OLD_0_8"]  # This release leaves no trace of a renamed sink.
 
 
 def brief(finding: Object) -> str:
@@ -617,7 +616,7 @@ CASES: dict[str, Callable[[Job], str]] = {
     "audits/unreadable": unreadable,
     "audits/renamed-at-noon": renamed_at_noon,
     "audits/script-renamed": partial(renamed_sink, program=AGGRUN),
-    "audits/script-renamed-0-8": partial(renamed_sink, program=OLD_0_8),
+    "audits/script-renamed-before-upgrade": partial(renamed_sink, program=os.environ["OLD"]),
     "audits/script-corrected": partial(corrected_row, flags=[]),
     "audits/script-corrected-unread": partial(corrected_row, flags=["--no-database"]),
     "audits/script-corrected-later": partial(corrected_later_row, flags=[]),

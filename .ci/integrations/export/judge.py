@@ -10,7 +10,7 @@ plans        a plan warns of policies, subscribers, public access and other writ
 restores     restores and rewinds keep the rows that Kafka no longer has
 writers      a second Kafka cluster does not overwrite the rows of the first
 upkeep       policies, partitions, timeouts, long queries, idle tables, and the recipes of the guide
-upgrades     the tables of the last release, 0.8.0, 0.7.0 and 0.6.0 continue, also while both programs run
+upgrades     the tables of the last release continue, also while both programs run
 audits       an audit passes healthy tables, names exactly the damaged rows, and prints repairs that work
 init         the spec from aggrun init fills a table without being edited
 

@@ -1,7 +1,7 @@
 """Measures the export on a real Kafka and a durable PostgreSQL. It needs Linux. The parts are:
 
 load     a backlog of results against plain batched upserts from memory, and the worker's memory for a tenth of it
-release  the same backlog against release 0.6.0 in $OLD_0_6, whose tables have one index fewer, in alternating order
+release  the same backlog against the last release, in $OLD, in alternating order
 latency  the time from a result being readable in Kafka to its row being committed, with and without updates
 alerts   the time from the record that makes a result qualify to its partial result, in Kafka and in the table
 
@@ -69,7 +69,7 @@ def export(job: Job, results: int, total: int, program: str = AGGRUN) -> Load:
     # Counting rows would compete with the export, so the wait begins with the rows of the last day, which the key finds.
     last_day = f"SELECT count(*) FROM usage WHERE window_end = '{table.stamp(day(0))}'"
     job.until("the table", lambda: job.database.has("usage"))
-    expect(program != AGGRUN or table.has_start_index(job.database), "the table was created without an index on window_start")
+    expect(table.has_start_index(job.database), "the table was created without an index on window_start")
     job.until("the last day", lambda: int(job.database.sql(last_day)) == CUSTOMERS)
     job.until("all rows", lambda: job.database.sql("SELECT count(*), sum(total) FROM usage") == f"{results}|{total}")
     peak = re.findall(r"VmHWM:\s*(\d+)", Path(f"/proc/{worker.process.pid}/status").read_text())[0]
@@ -113,7 +113,7 @@ def release(server: postgres.Server) -> list[bool]:
     """Each program creates its own table. The second verdict leaves out the start, which could hide slower writes."""
     old: list[Load] = []
     new: list[Load] = []
-    turns = [(os.environ["OLD_0_6"], old), (AGGRUN, new)]
+    turns = [(os.environ["OLD"], old), (AGGRUN, new)]
     with new_job(server, "release", history=False) as job:
         total = write_backlog(job, OPTIONS.results)
         for _ in range(OPTIONS.rounds):

@@ -1,13 +1,12 @@
 """A table that a release has written continues, and the workers of one group never hold each other up.
 
-The tables and the privileges are those that the release prints, and the workers may run no DDL. The last release is in
-$OLD, 0.8.0 in $OLD_0_8, and 0.7.0 in $OLD_0_7. Release 0.6.0, in $OLD_0_6, has cases of its own, because it knows neither
-leases nor the index on window_start.
+The tables and the privileges are those that the release prints, and the workers may run no DDL. The last release is in $OLD.
 """
 
 import os
 import signal
 from collections.abc import Callable
+from functools import partial
 
 import harness
 import table
@@ -73,7 +72,7 @@ def continues(job: Job, old: str) -> str:
 
 
 def owned(job: Job, old: str) -> str:
-    """Here the workers may run DDL, but building an index would lock a table that may be large."""
+    """The table lacks the index on window_start, as those of 0.6.0 do. The workers may run DDL, but building it would lock the table."""
 
     def layout() -> object:
         indexes = job.database.sql("SELECT indexdef FROM pg_indexes WHERE schemaname = 'public' ORDER BY 1")
@@ -81,6 +80,8 @@ def owned(job: Job, old: str) -> str:
 
     want = send(job, [{"a": 1}])
     job.run(program=old)
+    index = job.database.sql("SELECT indexname FROM pg_indexes WHERE tablename = 'usage' AND indexdef LIKE '%(window_start)'")
+    job.database.sql(f"DROP INDEX {quoted(index)}")
     before = layout()
     want += send(job, [{"a": 2}], first=1)
     job.run()
@@ -163,8 +164,8 @@ def handover(job: Job, old: str) -> str:
     return "no successor of a stopped, killed or frozen worker is taken for a second writer"
 
 
-def rounding(job: Job, old: str) -> str:
-    """Release 0.6.0 bills 0.16 for 11 times 0.015. A backfill has written its first day, and a worker the next two."""
+def corrected(job: Job, old: str) -> str:
+    """In 0.9.0, q1 of 10 and 30 is 5 instead of 10. A backfill has written its first day, and a worker the next two."""
 
     def expect_totals(in_sink: list[float], latest: list[float]) -> None:
         for topic, want in [(job.sink, in_sink), (job.sink + "-updates", latest)]:
@@ -173,63 +174,48 @@ def rounding(job: Job, old: str) -> str:
         in_table = [r["total"] for r in job.database.select("SELECT total FROM usage WHERE customer = 'a' ORDER BY window_start")]
         expect(in_table == latest, f"the table has {in_table}, not {latest}")
 
-    job.pipeline["aggregates"] = {"total": "round(sum(v * 0.015), 2)"}
+    job.pipeline["aggregates"] = {"total": "q1(v)"}
     job.pipeline["sink"]["format"] = "json"
     job.pipeline["updates"] = {"revise": UPDATES["revise"]}
-    job.send({"at": day(n) + 3600, "customer": "a", "v": 11} for n in range(4))
+    job.send({"at": day(n) + 3600, "customer": "a", "v": v} for n in range(4) for v in (10, 30))
     job.run("--start", "2025-10-02T00:00:00Z", program=old)
     job.call("backfill", "--from", "2025-10-01", "--to", "2025-10-02", "--overwrite", program=old)
     job.run(program=old)
-    expect_totals([0.16] * 3, [0.16] * 3)
+    expect_totals([5] * 3, [5] * 3)
 
-    # The open day gets the new rounding, and so does the day that another customer's late record revises.
+    # The open day gets the new value, and so does the day that another customer's late record revises.
     job.send({"at": day(n) + 3600, "customer": "b", "v": 1} for n in [2, 4])
     job.run()
-    expect_totals([0.16, 0.16, 0.16, 0.17], [0.16, 0.16, 0.17, 0.17])
+    expect_totals([5, 5, 5, 10], [5, 5, 10, 10])
 
     audit = ["--from", "2025-10-01", "--to", "2025-10-03"]
     expect(job.attempt(job.command("audit", *audit)).returncode == 2, "the audit accepts the old totals")
     job.backfill()
     job.run()
-    expect_totals([0.17] * 4, [0.17] * 4)
+    expect_totals([10] * 4, [10] * 4)
     job.call("audit", *audit)
-    return "a backfill replaces the cents that the release has lost, in the sink, the updates topic and the table"
+    return "a backfill replaces the values that the release has got wrong, in the sink, the updates topic and the table"
 
 
-def count_in_zone(job: Job, old: str) -> str:
-    """Releases up to 0.7.0 give a count that names a time zone a column of doubles, whereas a new table has a bigint."""
+def count_in_zone(job: Job) -> str:
+    """The tables of releases up to 0.7.0 have a column of doubles for a count that names a time zone, and newer ones a bigint."""
     job.pipeline["aggregates"] = {"total": 'count_if(hour($time, "Europe/Berlin") < 8)'}
     want = send(job, [{"a": 1}])
-    job.run(program=old)
+    job.run()
+    expect(job.database.types("usage")["total"] == "bigint", "a new table has no bigint for the count")
+    job.database.sql("ALTER TABLE usage ALTER total TYPE double precision")
     before = job.database.types("usage")
     want += send(job, [{"a": 1}], first=1)
     job.call("plan")
     job.run()
     job.expect_rows(want)
     job.call("audit", "--from", "2025-10-01", "--to", "2025-10-03")
-    expect(job.database.types("usage") == before, "the upgrade has changed a column")
-
-    job.database.sql("DROP TABLE usage")
-    job.run()
-    types = before["total"], job.database.types("usage")["total"]
-    expect(types == ("double precision", "bigint"), f"the old and the new column have the types {types}")
-    want += send(job, [{"a": 1}], first=2)
-    job.run(program=old)
-    job.expect_rows(want)
-    return "each program continues a table in which the other has chosen another type for a count"
+    expect(job.database.types("usage") == before, "the worker has changed a column")
+    return "a table that has doubles for a count continues"
 
 
-def with_release(variable: str, case: Callable[[Job, str], str]) -> Callable[[Job], str]:
-    """Gives a case the program that an environment variable names. Only the cases that are played need their variable."""
-    return lambda job: case(job, os.environ[variable])
-
-
-FOR_ANY_RELEASE = {"continues": continues, "owned": owned, "rolling": rolling, "handover": handover}
+WITH_RELEASE = [continues, owned, rolling, handover, corrected]
 CASES: dict[str, Callable[[Job], str]] = {
-    **{f"upgrades/{name}": with_release("OLD", case) for name, case in FOR_ANY_RELEASE.items()},
-    **{f"upgrades/{name}-0-8": with_release("OLD_0_8", case) for name, case in FOR_ANY_RELEASE.items()},
-    **{f"upgrades/{name}-0-7": with_release("OLD_0_7", case) for name, case in FOR_ANY_RELEASE.items()},
-    **{f"upgrades/{name}-0-6": with_release("OLD_0_6", case) for name, case in FOR_ANY_RELEASE.items()},
-    "upgrades/rounding": with_release("OLD_0_6", rounding),
-    "upgrades/count-in-zone": with_release("OLD_0_6", count_in_zone),
+    **{f"upgrades/{case.__name__}": partial(case, old=os.environ["OLD"]) for case in WITH_RELEASE},
+    "upgrades/count-in-zone": count_in_zone,
 }

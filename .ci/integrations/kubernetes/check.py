@@ -1,7 +1,7 @@
 """Installs and upgrades the chart with Helm 3 and Helm 4, on a real Kubernetes control plane whose pods are real workers.
 
 The arguments choose some of the cases. --chart names the folder of another chart, and --helm 3 or 4 takes one version of Helm.
-The environment has the program of 0.8.0 in OLD_0_8, and the folder of its chart in OLD_CHART.
+The environment has the program of the last release in OLD, and the folder of its chart in OLD_CHART.
 """
 
 import os
@@ -32,7 +32,7 @@ CASES = {
     "autoscaling": values.autoscaling,
     "large-table": values.large_table,
 }
-IMAGES = {f"{REPOSITORY}:{OLD_TAG}": os.environ["OLD_0_8"], f"{REPOSITORY}:{NEW_TAG}": AGGRUN, f"{REPOSITORY}@{DIGEST}": AGGRUN}
+IMAGES = {f"{REPOSITORY}:{OLD_TAG}": os.environ["OLD"], f"{REPOSITORY}:{NEW_TAG}": AGGRUN, f"{REPOSITORY}@{DIGEST}": AGGRUN}
 
 
 def main() -> None:

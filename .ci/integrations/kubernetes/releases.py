@@ -18,7 +18,7 @@ from processes import Process
 
 NAME = "aggrun"  # The release in the manual has this name, and so do its objects.
 REPOSITORY = "registry.example.org/aggrun"
-OLD_TAG = "v0.8.0"
+OLD_TAG = "released"
 NEW_TAG = "today"
 DIGEST = "sha256:" + "0123456789abcdef" * 4
 
@@ -31,7 +31,7 @@ class Site(NamedTuple):
     helm_version: str  # "3" or "4"
     helm: Path
     chart: Path  # the chart that is checked
-    old_chart: Path  # the chart of 0.8.0
+    old_chart: Path  # the chart of the last release
 
 
 def documented(page: str, pattern: str) -> str:

@@ -1,4 +1,4 @@
-"""The life of one release while records arrive: it begins with 0.8.0, and meets upgrades that fail."""
+"""The life of one release while records arrive: it begins with the previous version of aggrun, and meets upgrades that fail."""
 
 import harness
 from harness import Object, expect
@@ -56,18 +56,18 @@ def play(release: Release) -> None:
     with Traffic(release.source, release.sink) as traffic:
         release.upgrade({"image": {"repository": REPOSITORY, "tag": OLD_TAG}}, chart=release.site.old_chart)
         release.await_rollout()
-        traffic.expect_results("with the chart and the workers of 0.8.0")
+        traffic.expect_results("with the chart and the workers of the previous version")
         installed = identities(release)
 
         fail_upgrade(release)
         crash_old_worker(release)
-        traffic.expect_results("after a restart during a failed upgrade from 0.8.0")
-        roll_back(release, traffic, "after the rollback to 0.8.0")
+        traffic.expect_results("after a restart during a failed upgrade from the previous version")
+        roll_back(release, traffic, "after the rollback to the previous version")
 
         # With this flag, the new templates are rendered with the defaults of the old chart.
         release.upgrade({}, "--reuse-values")
         release.await_rollout()
-        traffic.expect_results("after the upgrade from 0.8.0")
+        traffic.expect_results("after the upgrade from the previous version")
 
         # An upgrade that vet refuses is a revision too, so the one before the stuck upgrade is not the one to return to.
         release.upgrade({"specs": release.misspelled_specs()}, code=1)

@@ -50,14 +50,14 @@ def company(release: Release) -> None:
 
 
 def reused_values(release: Release) -> None:
-    """With --reuse-values, the defaults are those of 0.8.0, which had no podSecurityContext."""
+    """With --reuse-values, the defaults are those of the old chart."""
     release.upgrade({"replicas": 0}, chart=release.site.old_chart)
     before = release.workers()["spec"]["template"]["spec"]["securityContext"]
     policy = {"fsGroupChangePolicy": "OnRootMismatch"}
     release.upgrade({"podSecurityContext": policy}, "--reuse-values")
     after = release.workers()["spec"]["template"]["spec"]["securityContext"]
     expect(after == before | policy, f"the workers ran with {before}, and now run with {after}")
-    print("ok  a key of podSecurityContext keeps the ids in an upgrade from 0.8.0 that reuses its values")
+    print("ok  a key of podSecurityContext keeps the ids in an upgrade that reuses the old values")
 
 
 def rules(release: Release) -> None:

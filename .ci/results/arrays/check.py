@@ -5,7 +5,7 @@ telegraf  Every element of these results arrives through a real Telegraf, with t
 columns   An array gets its column although its first rows are null, beside a number of the same name from another topic.
 missing   The numbers in source.missing give Python's results for null, also in a backfill, an audit and explain.
 limits    Under a memory limit, arrays that are too long are refused, and results that are too large have their warning.
-rollback  Each way back to release 0.8.0, in $OLD_0_8, ends as the manual says.
+rollback  The last release, in $OLD, continues from snapshots with arrays, and from those of a spec that has lost them.
 """
 
 import formats

@@ -1,4 +1,4 @@
-"""Goes back to release 0.8.0 in the middle of an hour, whose open window is in a snapshot."""
+"""Goes back to the last release in the middle of an hour, whose open window is in a snapshot."""
 
 import json
 import os
@@ -22,7 +22,7 @@ class Hour:
 
     def __init__(self, name: str) -> None:
         self.name = f"{NAME}-{name}"
-        self.old = os.environ["OLD_0_8"]
+        self.old = os.environ["OLD"]
         self.sent = 0
         harness.create_topics([self.name], 1, harness.FOR_EVER)
         self.send(700)  # A snapshot is due at half of max_replay.
@@ -51,32 +51,13 @@ class Hour:
         expect(got == [(self.sent, warnings)], f"{self.name}: got {got}, want {self.sent} with the warnings {warnings!r}")
 
 
-def one_step(hour: Hour) -> str:
-    hour.run(AGGRUN, ARRAYS)
-    hour.run(hour.old, ARRAYS, says="fields[1]", code=1)
-    hour.run(hour.old, PLAIN | {"booleans": True}, says="booleans: unknown field", code=1)
-    hour.run(hour.old, PLAIN, "--close-open", says=RECOMPUTED)
-    hour.expect_result()
-    return "0.8.0 refuses the new settings, and without them it computes the hour again from a complete source"
-
-
-def one_step_after_loss(hour: Hour) -> str:
-    hour.run(AGGRUN, ARRAYS)
-    hour.lose_first_records()
-    hour.run(hour.old, PLAIN, says="retention has removed their records", code=1)
-    hour.run(hour.old, PLAIN, "--keep-open-windows", says="written by a later release", code=1)
-    hour.run(hour.old, PLAIN, "--accept-offsets", "--close-open", says="is skipped and never written")
-    expect(not harness.messages(f"{hour.name}-out"), "a part of the hour has been written")
-    return "without the first records, 0.8.0 stops at a snapshot with arrays, and can only skip the hour"
-
-
 def two_steps(hour: Hour) -> str:
     hour.run(AGGRUN, ARRAYS)
     hour.run(AGGRUN, PLAIN, says=RECOMPUTED)
     hour.lose_first_records()
     hour.run(hour.old, PLAIN, "--close-open", says=RESTORED)
     hour.expect_result()
-    return "once this release has run the spec without arrays, 0.8.0 continues from its snapshot"
+    return "once this build has run the spec without arrays, the last release continues from its snapshot"
 
 
 def two_steps_after_loss(hour: Hour) -> str:
@@ -86,19 +67,19 @@ def two_steps_after_loss(hour: Hour) -> str:
     hour.run(AGGRUN, PLAIN, "--keep-open-windows", says=RESTORED)
     hour.run(hour.old, PLAIN, "--close-open", says=RESTORED)
     hour.expect_result("windows-mixed")
-    return "without the first records, --keep-open-windows on this release saves the hour for 0.8.0"
+    return "without the first records, --keep-open-windows on this build saves the hour for the last release"
 
 
 def back_and_forth(hour: Hour) -> str:
-    hour.run(AGGRUN, PLAIN)
+    hour.run(AGGRUN, ARRAYS)
     for program in (hour.old, AGGRUN):
         delete_records(hour.name)
         hour.send(600)  # The next worker has to read a snapshot that this one has written.
-        hour.run(program, PLAIN, says=RESTORED)
+        hour.run(program, ARRAYS, says=RESTORED)
     delete_records(hour.name)
-    hour.run(hour.old, PLAIN, "--close-open", says=RESTORED)
+    hour.run(hour.old, ARRAYS, "--close-open", says=RESTORED)
     hour.expect_result()
-    return "with a spec that has none of the new settings, both releases continue from each other's snapshots"
+    return "both releases continue from each other's snapshots with arrays"
 
 
 def check() -> None:
@@ -106,5 +87,5 @@ def check() -> None:
         return case(Hour(case.__name__.replace("_", "-")))
 
     with ThreadPoolExecutor() as pool:
-        for outcome in pool.map(play, [one_step, one_step_after_loss, two_steps, two_steps_after_loss, back_and_forth]):
+        for outcome in pool.map(play, [two_steps, two_steps_after_loss, back_and_forth]):
             print(f"ok  {outcome}")

@@ -30,7 +30,7 @@ FULL_SIZE = 200
 PRODUCER = harness.producer({"max.in.flight": 1})
 OLD = os.environ["OLD"]
 # The batches take turns at these programs for their first and their second run.
-WRITERS = {"upgraded from an older release": (OLD, AGGRUN), "written by an older release": (OLD, OLD), "written by this build": (AGGRUN, AGGRUN)}
+WRITERS = {"upgraded from the last release": (OLD, AGGRUN), "written by the last release": (OLD, OLD), "written by this build": (AGGRUN, AGGRUN)}
 EVERYTHING = ("--from", "earliest", "--to", "latest")
 # The full size of a campaign that uses play_day and cut_logs has to have all of these.
 VARIETY = [*generator.FEATURES, *WRITERS, "partitions that were cut"]
@@ -174,13 +174,13 @@ class Batch:
                     PRODUCER.produce(case.name + "-spans", json.dumps(span).encode(), timestamp=ended)
         confirm_delivery(Counter((case.name, r.partition) for case in self.cases.values() for r in case.records if r.arrival < end))
 
-    def play_day(self, *last_flags: str, needs_this_build: bool = False) -> None:
+    def play_day(self, *last_flags: str) -> None:
         """Has the day processed in two runs. Between them, the user gives some columns other types."""
         cases = list(self.cases.values())
         partitions = {case.name: case.partitions for case in cases} | {case.name + "-spans": 1 for case in cases if case.spans}
         for count in set(partitions.values()):
             harness.create_topics([topic for topic in partitions if partitions[topic] == count], count, harness.FOR_EVER)
-        self.writers = "written by this build" if needs_this_build else list(WRITERS)[self.number % len(WRITERS)]
+        self.writers = list(WRITERS)[self.number % len(WRITERS)]
         self.tally[self.writers] += len(cases)
         self.send(BEGIN, PAUSE)
         self.run(cases, program=WRITERS[self.writers][0])

@@ -92,7 +92,7 @@ class Chain:
     features: set[str]
     versions: list[dict[str, Stage]]  # Each step has the stages by their names, and a parent comes before its readers.
     records: list[Record] = field(default_factory=list)
-    upgrade: int = 0  # Release 0.8.0 runs the steps before this one.
+    upgrade: int = 0  # The last release runs the steps before this one.
     cut: int = 0  # Retention deletes the records before this time, once all windows are closed.
     corrected: str = ""  # A person corrects a row in the table of this stage.
 

@@ -38,7 +38,7 @@ SHAPES: dict[str, list[Stage]] = {
     "days with empty windows": [HOURS, replace(DAYS_OF_HOURS, empty=True)],
 }
 OPTIONS = ["export", "revise", "rollup", "having", "arrays", "missing"]
-UPGRADED = "upgraded from 0.8.0"
+UPGRADED = "upgraded from the last release"
 
 
 def edit(chain: Chain, stage: Stage, step: int = 0, **changes: object) -> None:
@@ -52,19 +52,19 @@ def has_counter(chain: Chain) -> bool:
 
 
 def draw_options(rng: random.Random, chain: Chain) -> None:
-    """The conditions are those of docs/reference/exceptions.md, and of 0.8.0, which has neither arrays nor missing."""
+    """The conditions are those of docs/reference/exceptions.md."""
     for name in chain.stages:
         stage = chain.stages[name]
         is_free = not (stage.carries or stage.sessions or stage.updates or stage.above)
         revise_or_having = rng.choice(["revise", "having"]) if is_free else ""
-        has_array_input = not chain.upgrade if not stage.parent else chain.stages[stage.parent].arrays
+        has_array_input = not stage.parent or chain.stages[stage.parent].arrays
         choices: dict[str, tuple[float, Object]] = {
             "export": (0.4, {"export": True}),
             "revise": (0.4 * (revise_or_having == "revise"), {"updates": "revise"}),
             "having": (0.3 * (revise_or_having == "having" and not has_counter(chain)), {"above": 6 if stage.size < DAY else 30}),
             "rollup": (0.2 * (not stage.parent and not stage.sessions and not stage.empty), {"rollup": 2 * DAY}),
             "arrays": ((0.6 if stage.parent else 0.25) * (has_array_input and not stage.empty and not stage.reads_updates), {"arrays": True}),
-            "missing": (0.2 * (not chain.upgrade), {"missing": True}),
+            "missing": (0.2, {"missing": True}),
         }
         for option, (probability, changes) in choices.items():
             if rng.random() < probability:
@@ -179,7 +179,7 @@ def hide_warning(rng: random.Random, chain: Chain, fault: str) -> bool:
     return True
 
 
-RENAMED_UNDER_OLD = "sink renamed under 0.8.0"
+RENAMED_UNDER_OLD = "sink renamed under the last release"
 # An event returns False if it does not suit the chain.
 EVENTS: dict[str, Callable[[random.Random, Chain], bool]] = {
     "renamed sink": rename_sink,

@@ -164,5 +164,5 @@ def is_owed_to_scripts(chain: Chain, stage: Stage) -> bool:
     """Reports whether a script has to be able to add late records to a stage. A reader that never reacts changes nothing."""
     has_reactions = any(s.parent and (s.updates == "revise" or s.reads_updates) for s in chain.stages.values())
     concerned = list(chain.stages.values()) if has_reactions else chain.lineage(stage)
-    is_simple = not chain.upgrade and not chain.cut and all(record.fault == LATE for record in chain.faulty)
+    is_simple = not chain.cut and all(record.fault == LATE for record in chain.faulty)
     return is_simple and all(is_plain(s) and is_unchanged(chain, s) for s in concerned)

@@ -10,12 +10,11 @@ FALSE PASS   An audit has passed, although one of its results is wrong because o
 USELESS      A late record in a plain and unchanged chain is still uncounted after the repairs.
 FALSE ALARM  The audit of a healthy chain has not passed.
 
-$OLD_0_8 has to be release 0.8.0, which leaves no trace of a renamed sink.
+The last release, in $OLD, runs the first steps of some chains.
 """
 
 import itertools
 import json
-import os
 import random
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -27,7 +26,7 @@ import chain_stored
 import chain_truth
 import harness
 import oracle
-from campaign import PRODUCER, Batch, Report
+from campaign import OLD, PRODUCER, Batch, Report
 from chain import CLOSING_STEP, CUSTOMERS, DAY, LATE, LATE_STEP, PAUSES, STEPS, UNDEPLOYED, Audit, Chain, Record, Stage
 from chain_stored import SINK, TABLE, UPDATES, Contents, Place
 from chain_truth import customer_of
@@ -36,7 +35,6 @@ from harness import AGGRUN, Object
 from oracle import Key, Results, agrees
 from workers import delete_records
 
-OLD_0_8 = os.environ["OLD_0_8"]
 CORRECTED_TOTAL = 0.5  # No records add up to this.
 AUDITS = ["audits with a typed range", "audits with --window", "audits with --only", "audits with --no-database", "audits with --complete-from"]
 REVIEWED, UNREVIEWED = "repairs that need review", "repairs that need no review"
@@ -253,7 +251,7 @@ def worker_command(chain: Chain, step: int) -> tuple[str, ...]:
     """Returns the program and its flags. A stage that switches to another topic has no offsets there, so it has to resume."""
     switches = step > 0 and any(chain.has_left_sink(s, step) and not chain.has_left_sink(s, step - 1) for s in chain.stages.values())
     flags = ["--resume-from-sink"] * switches + ["--close-open"] * (step == CLOSING_STEP)
-    return (OLD_0_8 if step < chain.upgrade else AGGRUN, *flags)
+    return (OLD if step < chain.upgrade else AGGRUN, *flags)
 
 
 def play_step(batch: Batch, chains: list[Chain], step: int) -> None:

@@ -34,7 +34,7 @@ from oracle import Key, Results, agrees
 from registry import Registry
 from truth import Period
 
-UPGRADED = "upgraded from an older release"
+UPGRADED = "upgraded from the last release"
 WHOLE, PART, ONE_SIZE, ONE_STAGE = AUDITS = ["audit of everything", "audit of a part of the day", "audit with --window", "audit with --only"]
 LATE_BEFORE_CHANGE = "late records in windows from before a change"
 REVIEWED, UNREVIEWED = "repairs that need review", "repairs that need no review"
@@ -62,7 +62,6 @@ class Trial:
         self.history = history
         self.case = case = history.case
         self.right = truth.right_results(history)
-        self.upgrade = first_step_of_this_build(batch)
         self.reports: list[Report] = []
 
         [self.scope] = rng.choices(AUDITS, [6, 2, 2 * case.has("rollups"), 3 * case.has("two stages")])
@@ -88,7 +87,7 @@ class Trial:
         self.sequel = events.draw_sequel(rng, history) if self.has_late_record else history
         self.edited = events.draw_price_edit(rng, history) if case.has("lookup") and rng.random() < 0.7 else None
         if rng.random() < 0.7:
-            owed = [period for period in truth.owed_to_scripts(history, self.upgrade) if period.overlaps(self.range)]
+            owed = [period for period in truth.owed_to_scripts(history) if period.overlaps(self.range)]
             self.sequel = events.draw_retry(rng, self.sequel, owed)
         self.right_later = truth.right_results(self.sequel)
         self.new_retries = self.sequel.retries[len(history.retries):]
@@ -101,7 +100,7 @@ class Trial:
         return sink if sink == self.case.stage else self.case.name
 
     def is_before_change(self, key: Key) -> bool:
-        change = truth.last_change(self.history, self.pipeline(key.sink), self.upgrade, with_future_rows=False)
+        change = truth.last_change(self.history, self.pipeline(key.sink), with_future_rows=False)
         return truth.closing_step(self.history, key) < change
 
     def covered(self, repair: Object, results: Results) -> Results:
@@ -122,7 +121,7 @@ class Trial:
         # After a change, a topic of a shared sink that begins later than the others cannot be told from a recreated one.
         # The audit then asks for --complete-from, and a user who has deleted no topic can truthfully give it.
         history = self.history
-        has_changed = truth.last_change(history, self.case.name, self.upgrade) > 0
+        has_changed = truth.last_change(history, self.case.name) > 0
         is_asked = report and any("--complete-from" in line.get("reason", "") for line in report.lines)
         if report and is_asked and has_changed and len(history.version.topics) > 1 and not history.deleted_topics:
             self.repair(report)
@@ -195,7 +194,7 @@ class Trial:
         if self.scope in (ONE_SIZE, ONE_STAGE) or self.may_lack_records or self.compacted:
             return
         unfinished = {key for repair in self.unfinished for key in self.covered(repair, self.right | before)}
-        for period in truth.owed_to_scripts(self.history, self.upgrade, self.warned_of_deletion(before)):
+        for period in truth.owed_to_scripts(self.history, self.warned_of_deletion(before)):
             if self.scope == PART and not (self.range.start <= period.start and period.end <= self.range.end):
                 continue
             keys = [key for key in self.right | before | after if period.start <= key.start and key.end <= period.end]

@@ -2,8 +2,8 @@
 
 healthy    An audit passes beside a producer that always has a transaction open, and commits every --period seconds.
 hidden     An open transaction hides committed late records for --period seconds. The audit waits, and finds them.
-rollback   The program in $OLD begins a month, and is upgraded, rolled back to and upgraded again. It has to be a release
-           that does not record since when a spec is unchanged. An edit during the rollback makes earlier repairs need review.
+rollback   The program in $OLD begins a month, and is upgraded, rolled back to and upgraded again. Only an edit during
+           the rollback makes earlier repairs need review.
 """
 
 import itertools
@@ -193,8 +193,9 @@ def roll_back(name: str, rates: tuple[int, int]) -> None:
         report = billing.audit(*days(MARCH, MAY))
         expect(report.code == 0, f"after a rollback without an edit, the audit ends with {report.code}: {report.summary}")
 
-    # Each day has a late record. The first upgrade wrote day 5, and day 13 was open at the second.
-    reviews = {1: True, 8: True, 11: True, 13: True, 14: False} | ({} if rates == (1, 1) else {5: True})
+    # Each day has a late record. The two runs of the rollback began while day 7 and day 10 were open.
+    last_edit = {(1, 1): None, (2, 2): 7, (2, 1): 10}[rates]
+    reviews = {day: last_edit is not None and day <= last_edit for day in (1, 5, 8, 11, 13, 14)}
     for day in [*reviews, APRIL + 10]:
         billing.send(day, [12])
     for day, is_needed in reviews.items():  # Each day is audited alone, because one repair may serve all days of a month.
@@ -205,11 +206,11 @@ def roll_back(name: str, rates: tuple[int, int]) -> None:
 
     # March was open throughout, and April began after the second upgrade.
     report = billing.audit(*days(MARCH, MAY))
-    billing.expect_review(report, {MARCH: True, APRIL + 10: False})
+    billing.expect_review(report, {MARCH: last_edit is not None, APRIL + 10: False})
     billing.repair(report)
     billing.expect_exact("1d", range(APRIL, MAY + 1), is_all=False)
     billing.expect_exact("1mo", [APRIL, MAY], is_all=False)
-    print(f"ok  {name}: only the windows that began after the second upgrade are repaired without review")
+    print(f"ok  {name}: only the repairs of windows that began before an edit need review")
 
 
 def rollback(name: str, _: int) -> None:

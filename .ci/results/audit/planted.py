@@ -182,7 +182,7 @@ def play(batch: Batch, seeds: range) -> None:
     batch.tally.update(f"named as {verdict}" for fault in faults for verdict in fault.verdicts.values())
     for fault in faults:
         batch.deploy(fault.before)
-    batch.play_day(needs_this_build=any(fault.marks_later_windows for fault in faults))
+    batch.play_day()
     batch.send(CLOSING + HOUR, CLOSING + 2 * HOUR)
     batch.run(case for case in batch.cases.values() if case.records[-1].late)
     batch.check_kafka("before the audit", oracle.written_by_worker, lambda _, results: oracle.closed(results))

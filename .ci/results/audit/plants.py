@@ -25,7 +25,6 @@ class Fault:
     column: str = ""  # The audit has to name this field as the one that differs.
     rejected: list[tuple[int, int]] = field(default_factory=list)  # These are partitions and offsets.
     kept: set[Key] = field(default_factory=set)  # No backfill withdraws these results, so the next audit names them again.
-    marks_later_windows: bool = False  # Release 0.6.0 does not give that warning, so its results would differ.
     is_late_record: bool = False
 
 
@@ -124,7 +123,7 @@ def rejected_record(rng: random.Random, case: Case, alone: bool) -> Fault | None
     results = audited(case, oracle.truth(case))
     verdicts = {key: "equal" for key in results if key in warned or (key.sink == case.stage and (key.start, key.end) in inherited)}
     offset = [other for other in case.records if other.partition == record.partition].index(record)
-    fault = Fault(case, case, verdicts, rejected=[(record.partition, offset)], marks_later_windows=bool(later & warned))
+    fault = Fault(case, case, verdicts, rejected=[(record.partition, offset)])
     return fault if alone == (not verdicts) else None
 
 

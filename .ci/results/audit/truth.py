@@ -88,8 +88,8 @@ def is_predictable(history: History, key: Key) -> bool:
     return not history.case.has("sessions") or not any(key.start - margin <= pause <= key.end + margin for pause in history.pauses)
 
 
-def last_change(history: History, pipeline: str, upgrade: int, with_future_rows: bool = True) -> int:
-    """Returns the last step that has edited a pipeline, its table or its topics, or has upgraded the worker. It may be 0.
+def last_change(history: History, pipeline: str, with_future_rows: bool = True) -> int:
+    """Returns the last step that has edited a pipeline, its table or its topics. It may be 0.
 
     A future row is a dated one that begins after all records so far. It cannot affect a window that has been written, so the
     audit may ignore its edit. It does not have to, because a commit does not always show which rows have changed.
@@ -107,7 +107,7 @@ def last_change(history: History, pipeline: str, upgrade: int, with_future_rows:
         now = history.pauses[step - 1]
         return state(step, now) != state(step - 1, now)
 
-    return max([upgrade, *filter(is_change, STEPS[1:])])
+    return max(filter(is_change, STEPS[1:]), default=0)
 
 
 def reach(history: History, period: Period) -> Period:
@@ -149,7 +149,7 @@ def always_needs_review(case: Case) -> bool:
     return case.has("counters", "sessions", "top") or (case.has("lookup") and not case.has("dated table"))
 
 
-def owed_to_scripts(history: History, upgrade: int, also_wrong: Iterable[Period] = ()) -> list[Period]:
+def owed_to_scripts(history: History, also_wrong: Iterable[Period] = ()) -> list[Period]:
     """Returns the neighbourhoods of the late records that have to be repaired without review.
 
     Such a neighbourhood begins after the last change, and has no doubtful record. Those that overlap count as one,
@@ -158,7 +158,7 @@ def owed_to_scripts(history: History, upgrade: int, also_wrong: Iterable[Period]
     case = history.case
     if always_needs_review(case):
         return []
-    changed = max(last_change(history, pipeline, upgrade) for pipeline in (case.name, case.stage))
+    changed = max(last_change(history, pipeline) for pipeline in (case.name, case.stage))
     settled = history.pauses[changed - 1] if changed else 0
     doubtful = [reach(history, period) for period in set(doubtful_periods(history))]
     late = chained(reach(history, moment(sent.record)) for sent in history.sent if sent.record.late)

@@ -2,7 +2,7 @@
 
 The pipeline `kept` never changes, and its source keeps only a few days, so its months live in snapshots. The pipeline
 `wrapped` gains `wrapping` at the upgrade, and loses it on the way back. In between, a meter is replaced. max_rate refuses
-that leap, which this program stores in a form that release 0.5.0 does not know.
+that leap, which this program stores, and $OLD has to read.
 """
 
 import json

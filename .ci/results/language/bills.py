@@ -2,12 +2,11 @@
 
 Chance alone hardly ever puts a total next to a half cent, so most bills get a last item that takes them there. That can
 bring a bill into the margin that the manual names, where round takes it for a half. Such bills come on top of the number
-that is asked for, and may be one cent too high. Release 0.6.0, in $OLD_0_6, shows that the bills are hard enough.
+that is asked for, and may be one cent too high. Plain floating-point sums show that the bills are hard enough.
 """
 
 import json
 import math
-import os
 import random
 from collections import Counter
 from decimal import ROUND_HALF_UP, Decimal
@@ -73,9 +72,16 @@ def kind_of(total: Decimal) -> str:
     return "near a tie" if abs(short) * MILLION <= 3 else "other"
 
 
-def write_bills() -> list[Decimal]:
-    """Writes the events, with a thousand bills in each hour, and returns the exact totals."""
+def is_lost_in_floats(items: list[Item], tax: Decimal, total: Decimal) -> bool:
+    """Reports whether a bill gets another cent if it is computed in floating point, and rounded as that number is printed."""
+    computed = math.fsum(item.qty * (item.price / MILLION) for item in items) * (1 + float(tax))
+    return Decimal(repr(computed)).quantize(CENT, ROUND_HALF_UP) != total.quantize(CENT, ROUND_HALF_UP)
+
+
+def write_bills() -> tuple[list[Decimal], Counter[str]]:
+    """Writes the events, with a thousand bills in each hour, and returns the exact totals and how many of each kind floats get wrong."""
     totals: list[Decimal] = []
+    hard: Counter[str] = Counter()
     left = OPTIONS.bills
     with EVENTS.open("w") as file:
         while left > 0:
@@ -90,16 +96,17 @@ def write_bills() -> list[Decimal]:
             head = f'"at":{1759276800 + len(totals) // 1000 * 3600},"bill":{len(totals)},"tax":{tax}'
             file.writelines(f'{{{head},"qty":{item.qty},"price":{Decimal(item.price) / MILLION}}}\n' for item in items)
             totals.append(total)
+            hard[kind_of(total)] += is_lost_in_floats(items, tax, total)
             if kind_of(total) != "in the margin":
                 left -= 1
-    return totals
+    return totals, hard
 
 
-def wrong_bills(program: str, totals: list[Decimal]) -> dict[int, set[Decimal]]:
+def wrong_bills(totals: list[Decimal]) -> dict[int, set[Decimal]]:
     """Returns by how much the aggregates of a bill are too far from zero, for the bills in which any is wrong."""
     source = {"topics": "items", "format": "json", "time": {"field": "at", "unit": "s"}}
     spec = harness.write_spec("bills", {"bills": {"source": source, "group_by": "bill", "window": "1h", "aggregates": AGGREGATES}})
-    ran = processes.run([program, "eval", "-f", spec, EVENTS, "--format", "json"])
+    ran = processes.run([AGGRUN, "eval", "-f", spec, EVENTS, "--format", "json"])
     results = [json.loads(line, parse_float=Decimal) for line in ran.stdout.splitlines()]
     expect(sorted(r["bill"] for r in results) == list(range(len(totals))), f"{len(results)} results for {len(totals)} bills")
     wrong = {}
@@ -112,16 +119,15 @@ def wrong_bills(program: str, totals: list[Decimal]) -> dict[int, set[Decimal]]:
 
 
 def main() -> None:
-    totals = write_bills()
+    totals, hard = write_bills()
     kinds = [kind_of(total) for total in totals]
-    wrong = wrong_bills(AGGRUN, totals)
+    wrong = wrong_bills(totals)
     wrong_now = Counter(kinds[bill] for bill in wrong)
-    wrong_before = Counter(kinds[bill] for bill in wrong_bills(os.environ["OLD_0_6"], totals))
     for kind, count in sorted(Counter(kinds).items()):
-        print(f"{kind}: {count} bills, {wrong_now[kind]} wrong, and {wrong_before[kind]} in release 0.6.0")
+        print(f"{kind}: {count} bills, {wrong_now[kind]} wrong, and {hard[kind]} with plain floats")
     for bill, errors in wrong.items():
         expect(kinds[bill] == "in the margin" and errors == {CENT}, f"bill {bill} of {EVENTS} is {totals[bill]}, and is off by {errors}")
-    expect(wrong_before["tie"], "release 0.6.0 gets all ties right, so the bills are too easy")
+    expect(hard["tie"], "plain floats get all ties right, so the bills are too easy")
     print(f"ok  {OPTIONS.bills} bills equal Decimal, and {len(wrong)} of {kinds.count('in the margin')} more in the margin are a cent too high")
 
 

@@ -39,9 +39,9 @@ const expressions = `.ci/harness/need python3:python3
 const someExportCases = `faults versions/export-later versions/grow versions/gap versions/warnings values/groups values/sessions ` +
 	`values/constraint values/retyped values/locked-table alerts/early access/pooler access/password connections/failover ` +
 	`connections/unix-seconds plans/row-security plans/one-card plans/wide-table restores/recreated restores/backfilled restores/rewind-cut-updates ` +
-	`writers/same-group upkeep/no-policy upkeep/timeout upkeep/guide upgrades/continues upgrades/continues-0-6 upgrades/handover-0-6 upgrades/rounding ` +
+	`writers/same-group upkeep/no-policy upkeep/timeout upkeep/guide upgrades/continues upgrades/handover upgrades/corrected ` +
 	`upgrades/count-in-zone init/usage audits/rows audits/pooler audits/shared-table audits/revised-cut-updates audits/cut-sink ` +
-	`audits/dropped-column-cut-sink audits/arrays-avro audits/script-renamed-0-8 audits/script-corrected-later audits/script-late-behind upkeep/hypertable upkeep/lost-rows`
+	`audits/dropped-column-cut-sink audits/arrays-avro audits/script-renamed-before-upgrade audits/script-corrected-later audits/script-late-behind upkeep/hypertable upkeep/lost-rows`
 
 // onPostgres returns a command that runs Go tests on a PostgreSQL of their own. Its port is counted from the first port
 // of the checks.
@@ -70,18 +70,10 @@ func script(name, file, doc, small, full string) check {
 	return check{name: name, doc: doc, pace: waiting, kafka: oneBroker, needs: forPython, small: command + small, full: command + full}
 }
 
-// auditCampaign is the row of a script that audits what an older release has written. That is 0.6.0, which had no audit to
-// agree with. The full size also plays the first two batches, in which the older release writes, with the last release,
-// 0.8.0 and 0.7.0.
-func auditCampaign(name, file, doc, small string) check {
-	command := "python " + file + " "
-	pinned := "OLD=$OLD_0_6 " + command
-	twoBatches := command + "--cases 40"
-	return check{
-		name: name, doc: doc, pace: waiting, kafka: oneBroker, needs: []*need{aggrun, python, older, release06},
-		small: pinned + small,
-		full:  pinned + "; " + twoBatches + "; " + withRelease(beforeArrays, twoBatches) + "; " + withRelease(beforeReviews, twoBatches),
-	}
+// withLastRelease gives a check the program of the last release in $OLD.
+func (c check) withLastRelease() check {
+	c.needs = withOlder(c.needs)
+	return c
 }
 
 func (c check) on(k *kafka) check {

@@ -121,16 +121,10 @@ var onKafka = []check{
 	},
 
 	{
-		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last seven releases", pace: waiting, kafka: oneBroker,
+		name: "trial-kills", doc: "workers are killed at every point of the protocol; full: also on JSON, and beside the last release", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forTrials),
 		small: `trial kills --kills 20`,
-		full: `trial kills --kills 20; trial kills --kills 20 --format json --seed 2; trial kills --kills 20 --old "$OLD"
-			` + withRelease(beforeArrays, `trial kills --kills 20 --old "$OLD"`) + `
-			` + withRelease(beforeReviews, `trial kills --kills 20 --old "$OLD"`) + `
-			` + withRelease(firstExport, `trial kills --kills 20 --old "$OLD"`) + `
-			` + withRelease(beforeWarnings, `trial kills --kills 20 --old "$OLD"`) + `
-			` + withRelease(fewerGroups, `trial kills --kills 20 --old "$OLD"`) + `
-			` + withRelease(firstSnapshots, `trial kills --kills 20 --old "$OLD"`),
+		full:  `trial kills --kills 20; trial kills --kills 20 --format json --seed 2; trial kills --kills 20 --old "$OLD"`,
 	},
 	trial("registry", "registries are down, slow or wrong while topics appear", "--rate 20", ""),
 	trial("rebalances", "workers come and go faster than their group settles", "--changes 10", "--restarts"),
@@ -142,16 +136,10 @@ var onKafka = []check{
 	},
 	trial("changed", "a spec is changed under traffic", "--changes 1 --topics 2 --rate 200", "--changes 5"),
 	{
-		name: "trial-releases", doc: "workers of the last release, or of OLD=PATH, and new ones take over from each other; full: also the six releases before", pace: waiting, kafka: oneBroker,
+		name: "trial-releases", doc: "workers of the last release, or of OLD=PATH, and new ones take over from each other", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forTrials),
 		small: `trial releases --old "$OLD" --turns 3 --topics 2 --rate 400 --least 4s`,
-		full: `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''
-			` + withRelease(beforeArrays, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
-			` + withRelease(beforeReviews, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
-			` + withRelease(firstExport, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
-			` + withRelease(beforeWarnings, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
-			` + withRelease(fewerGroups, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`) + `
-			` + withRelease(firstSnapshots, `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`),
+		full:  `trial releases --old "$OLD"; trial releases --old "$OLD" --grace ''`,
 	},
 	// Each of the two workers needs a topic, because an idle one would never reach the point at which it is to be killed.
 	trial("arrays", "kills, on records that hold arrays of readings", "--kills 2 --topics 2", ""),
@@ -164,45 +152,39 @@ var onKafka = []check{
 
 	script("sessions", ".ci/results/sessions.py", "session windows with kills, a resume from the sink and a backfill, against Python", "--keys 300 --kills 2 --live 10", ""),
 	{
-		name: "counters", doc: "counters with glitches and wraps, and integrals, through kills, a backfill, an upgrade and a rollback; full: also with 0.8.0, 0.7.0, 0.6.0 and 0.5.0", pace: waiting, kafka: oneBroker,
+		name: "counters", doc: "counters with glitches and wraps, and integrals, through kills, a backfill, an upgrade and a rollback", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
 		small: `python .ci/results/counters/check.py --hosts 5 --kills 3`,
-		full: `python .ci/results/counters/check.py
-			` + withRelease(beforeArrays, `python .ci/results/counters/check.py --hosts 5 --kills 3`) + `
-			` + withRelease(beforeReviews, `python .ci/results/counters/check.py --hosts 5 --kills 3`) + `
-			` + withRelease(firstExport, `python .ci/results/counters/check.py --hosts 5 --kills 3`) + `
-			` + withRelease(beforeWarnings, `python .ci/results/counters/check.py --hosts 5 --kills 3`),
+		full:  `python .ci/results/counters/check.py`,
 	},
 	script("unique", ".ci/results/unique.py", "records that are sent again, with kills and a backfill, against Python; full: also the memory of hours and months", "--records 20000 --kills 2 sums", ""),
 	{
-		name: "arrays", doc: "arrays from each format to each sink and PostgreSQL against Python, source.missing, arrays past the limits, and rollbacks to 0.8.0; full: also through Telegraf", pace: waiting, kafka: oneBroker,
-		needs: []*need{aggrun, python, release08},
+		name: "arrays", doc: "arrays from each format to each sink and PostgreSQL against Python, source.missing, arrays past the limits, and rollbacks to the last release; full: also through Telegraf", pace: waiting, kafka: oneBroker,
+		needs: withOlder(forPython),
 		small: `python .ci/results/arrays/check.py --records 600 --refused 12 formats columns missing limits rollback`,
 		full:  `python .ci/results/arrays/check.py`,
 	},
 	script("explain", ".ci/results/explain.py", "DuckDB reproduces the results of random specs from the CSV of explain alone", "--specs 10", ""),
 	script("billing", ".ci/results/billing.py", "a month of bills with edits of dated tables, retries, late events, kills and reloads, against Python", "--events 400 --stride 4", ""),
 	{
-		name: "metering", doc: "a month with five faults is closed by the metering guide, against Decimal, and an open month of 0.6.0, which lacks expect, continues; full: also those of the last release, 0.8.0 and 0.7.0", pace: waiting, kafka: oneBroker,
-		needs: []*need{aggrun, python, older, release06},
-		small: `OLD=$OLD_0_6 python .ci/integrations/metering/check.py --events 300 --kills 2 month upgrade`,
-		full: `OLD=$OLD_0_6 python .ci/integrations/metering/check.py; python .ci/integrations/metering/check.py upgrade
-			` + withRelease(beforeArrays, `python .ci/integrations/metering/check.py upgrade`) + `
-			` + withRelease(beforeReviews, `python .ci/integrations/metering/check.py upgrade`),
+		name: "metering", doc: "a month with five faults is closed by the metering guide, against Decimal, and an open month of the last release continues", pace: waiting, kafka: oneBroker,
+		needs: withOlder(forPython),
+		small: `python .ci/integrations/metering/check.py --events 300 --kills 2 month upgrade`,
+		full:  `python .ci/integrations/metering/check.py`,
 	},
-	auditCampaign("audit-healthy", ".ci/results/audit/healthy.py", "random healthy pipelines pass the audit, with as many equal results as Python computes", "--seed 20 --cases 20"),
-	auditCampaign("audit-planted", ".ci/results/audit/planted.py", "the audit names exactly the results that a planted fault affects, and passes after its repairs", "--cases 18"),
+	script("audit-healthy", ".ci/results/audit/healthy.py", "random healthy pipelines pass the audit, with as many equal results as Python computes", "--seed 20 --cases 20", "").withLastRelease(),
+	script("audit-planted", ".ci/results/audit/planted.py", "the audit names exactly the results that a planted fault affects, and passes after its repairs", "--cases 18", "").withLastRelease(),
 	{
 		name: "audit-histories", doc: "after edits, renamed and compacted sinks, corrected rows and lost schemas and topics, also in chains of stages and with changes after the audit, the repairs that need no review do no harm and still correct late records, and no audit passes a wrong result", pace: waiting, kafka: oneBroker,
-		needs: []*need{aggrun, python, release08, release07}, // histories.py counts the upgrade from 0.7.0 as a change.
-		small: `export OLD=$OLD_0_7; python .ci/results/audit/histories.py --cases 16; python .ci/results/audit/chains.py --cases 16`,
-		full:  `export OLD=$OLD_0_7; python .ci/results/audit/histories.py; python .ci/results/audit/chains.py`,
+		needs: withOlder(forPython),
+		small: `python .ci/results/audit/histories.py --cases 16; python .ci/results/audit/chains.py --cases 16`,
+		full:  `python .ci/results/audit/histories.py; python .ci/results/audit/chains.py`,
 	},
 	{
-		name: "audit-operations", doc: "the audit waits for open transactions, and takes an edit during a rollback to 0.7.0 for a change", pace: waiting, kafka: oneBroker,
-		needs: []*need{aggrun, python, release07},
-		small: `OLD=$OLD_0_7 python .ci/results/audit/operations.py --period 5`,
-		full:  `OLD=$OLD_0_7 python .ci/results/audit/operations.py`,
+		name: "audit-operations", doc: "the audit waits for open transactions, and takes an edit during a rollback for a change", pace: waiting, kafka: oneBroker,
+		needs: withOlder(forPython),
+		small: `python .ci/results/audit/operations.py --period 5`,
+		full:  `python .ci/results/audit/operations.py`,
 	},
 	{
 		name: "updates", doc: "partial and revised results of two workers with kills, against a backfill and Python", pace: waiting, kafka: oneBroker, needs: forPython,
@@ -211,7 +193,7 @@ var onKafka = []check{
 	},
 	{
 		name: "export", doc: "the export to PostgreSQL under faults, restores, upgrades and second writers, with odd values and few privileges, against Python; CHECKS='versions/grow*' takes some cases", pace: waiting, kafka: oneBroker,
-		needs: []*need{aggrun, python, older, release08, release07, release06}, ownParts: 1,
+		needs: withOlder(forPython), ownParts: 1,
 		small: `set -f; python .ci/integrations/export/judge.py --faults 4 --restores 5 --customers 10 --parallel 5 ${CHECKS:-` + someExportCases + `}`,
 		full:  `set -f; python .ci/integrations/export/judge.py --parallel 4 ${CHECKS:-}`,
 	},
@@ -222,8 +204,8 @@ var onKafka = []check{
 		onlyFull: "it starts and kills three brokers; the export's Go tests play the same cases on a fake cluster",
 	},
 	{
-		name: "clusters", doc: "unusual defaults for new topics with the permissions of 0.7.0, too few brokers, consumer quotas and an outage: results are exact, or the cause is named", pace: waiting, kafka: growingKafka, needs: forPython, part: "alerts",
-		full:     withRelease(brokersCleanupPolicy, `OLD=$OLD python .ci/faults/clusters.py ${CHECKS:-}`),
+		name: "clusters", doc: "unusual defaults for new topics with the permissions of the last release, too few brokers, consumer quotas and an outage: results are exact, or the cause is named", pace: waiting, kafka: growingKafka, needs: withOlder(forPython), part: "alerts",
+		full:     `python .ci/faults/clusters.py ${CHECKS:-}`,
 		onlyFull: "it starts Kafka six times, and waits minutes for problems to appear; worker/supervisor tests each case in virtual time",
 	},
 	{
@@ -236,8 +218,8 @@ var onKafka = []check{
 	sameSizes(check{name: "export-released", doc: "on a real PostgreSQL, the tables that releases have exported continue from their offsets", pace: computing},
 		onPostgres(391, `-run TestReleasedExport ./cmd/aggrun`)),
 	{
-		name: "export-speed", doc: "the export of a million results against plain upserts and release 0.6.0, its memory, and the delay of live results and early alerts; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, byChance: true,
-		full:     `OLD_0_6=$(.ci/harness/release ` + firstExport + `); export OLD_0_6; go build -o "$WORK/" ./internal/tools/upserts; export UPSERTS=$WORK/upserts; set -f; python .ci/integrations/export/speed.py ${CHECKS:-}`,
+		name: "export-speed", doc: "the export of a million results against plain upserts and the last release, its memory, and the delay of live results and early alerts; needs Linux", pace: alone, kafka: oneBroker, needs: withOlder(forPython), byChance: true,
+		full:     `go build -o "$WORK/" ./internal/tools/upserts; export UPSERTS=$WORK/upserts; set -f; python .ci/integrations/export/speed.py ${CHECKS:-}`,
 		onlyFull: "its verdict depends on what else the machine is doing",
 	},
 	script("readonly", ".ci/integrations/export/readonly.py", "audit and explain need only the printed ACLs and SELECT, change nothing, and work beside workers and backfills; full: also without each permission", "--days 1 quiet live", "").on(watchedKafka),
@@ -247,11 +229,9 @@ var onKafka = []check{
 		onlyFull: "its verdict depends on what else the machine is doing",
 	},
 	{
-		name: "quartiles", doc: "the seven statistics of 1 to 300 values equal Python's, also across the last release's snapshots, and no script repairs its results; full: also those of 0.8.0 and 0.7.0", pace: waiting, kafka: oneBroker, needs: withOlder(forPython),
+		name: "quartiles", doc: "the seven statistics of 1 to 300 values equal Python's, also across the last release's snapshots, and no script repairs its results", pace: waiting, kafka: oneBroker, needs: withOlder(forPython),
 		small: `python .ci/results/quartiles.py --groups 20`,
-		full: `python .ci/results/quartiles.py
-			` + withRelease(beforeArrays, `python .ci/results/quartiles.py`) + `
-			` + withRelease(slowQuartiles, `python .ci/results/quartiles.py`),
+		full:  `python .ci/results/quartiles.py`,
 	},
 	{
 		name: "observatory", doc: "one short spec summarises every number, array and boolean of 395 live topics, with kills, against Python; SHAPES=FILE replaces the generated topics; needs Linux", pace: waiting, kafka: oneBroker, needs: forPython,
@@ -269,8 +249,8 @@ var onKafka = []check{
 		onlyFull: "it sits out the default wait several times; the tests of the engine and the simulator play the same delays in virtual time",
 	},
 	{
-		name: "live-speed", doc: "what 395 live topics, a start and a backlog cost with the seven statistics, against 0.8.0 (N=3 runs); SHAPES=FILE replaces the generated topics; needs Linux", pace: alone, kafka: oneBroker, needs: forPython, byChance: true,
-		full:     `export OLD; ` + withRelease(beforeArrays, `python .ci/speed/live.py --runs "${N:-3}" --shapes "${SHAPES:-}"`),
+		name: "live-speed", doc: "what 395 live topics, a start and a backlog cost with the seven statistics, against the last release (N=3 runs); SHAPES=FILE replaces the generated topics; needs Linux", pace: alone, kafka: oneBroker, needs: withOlder(forPython), byChance: true,
+		full:     `python .ci/speed/live.py --runs "${N:-3}" --shapes "${SHAPES:-}"`,
 		onlyFull: "its verdict depends on what else the machine is doing",
 	},
 	{
@@ -294,31 +274,22 @@ var onKafka = []check{
 		onlyFull: "it sends over 100 million records, and only measures",
 	},
 	{
-		name: "topics-cost", doc: "the CPU time, memory and registry requests of commands with 100 and 1,000 schemas, against 0.7.0 (N=3 runs); needs Linux", pace: alone, kafka: oneBroker, needs: forPython, byChance: true,
-		full:     `export OLD; ` + withRelease(repeatedRequests, `python .ci/speed/topics.py --runs "${N:-3}"`),
+		name: "topics-cost", doc: "the CPU time, memory and registry requests of commands with 100 and 1,000 schemas, against the last release (N=3 runs); needs Linux", pace: alone, kafka: oneBroker, needs: withOlder(forPython), byChance: true,
+		full:     `python .ci/speed/topics.py --runs "${N:-3}"`,
 		onlyFull: "it creates over 3,000 topics and subjects, and its CPU times depend on what else the machine is doing; the tests of worker/supervisor count the requests for fewer",
 	},
 	script("spans", ".ci/results/spans.py", "window.from with kills, against Python; full: also how soon live results follow", "--kills 3 --exposures 5 history", ""),
 	{
-		name: "snapshots", doc: "a month over a source that keeps two days, lost state, older releases; CHECKS=restart takes one part", pace: waiting, kafka: oneBroker,
+		name: "snapshots", doc: "a month over a source that keeps two days, lost state, and turns with the last release; CHECKS=restart takes one part", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
 		small: `python .ci/faults/snapshots.py --kills 2 ${CHECKS:-month lost releases}`,
-		full: `python .ci/faults/snapshots.py ${CHECKS:-}
-			[[ -z ${CHECKS:-} ]] || exit 0
-			` + withRelease(beforeArrays, `python .ci/faults/snapshots.py releases`) + `
-			` + withRelease(beforeReviews, `python .ci/faults/snapshots.py releases`) + `
-			` + withRelease(firstExport, `python .ci/faults/snapshots.py releases`) + `
-			` + withRelease(beforeWarnings, `python .ci/faults/snapshots.py releases`) + `
-			export OLD_MAX_GROUPS=10000
-			` + withRelease(fewerGroups, `python .ci/faults/snapshots.py releases`) + `
-			` + withRelease(firstSnapshots, `python .ci/faults/snapshots.py releases`) + `
-			` + withRelease(beforeSnapshots, `python .ci/faults/snapshots.py releases`),
+		full:  `python .ci/faults/snapshots.py ${CHECKS:-}`,
 	},
 	{
-		name: "memory-limit", doc: "under 512 MB, a pipeline that groups by a random id stops and its neighbour loses nothing; full: also other kinds of state, and an upgrade from 0.4.0 that raises max_groups", pace: alone, kafka: oneBroker, part: "measurements",
+		name: "memory-limit", doc: "under 512 MB, a pipeline that groups by a random id stops and its neighbour loses nothing; full: also other kinds of state", pace: alone, kafka: oneBroker, part: "measurements",
 		needs: forPython,
 		small: `python .ci/faults/memory_limit.py groups growth`,
-		full:  `OLD_0_4=$(.ci/harness/release ` + fewerGroups + `); export OLD_0_4; python .ci/faults/memory_limit.py`,
+		full:  `python .ci/faults/memory_limit.py`,
 	},
 	{
 		name: "paused", doc: "a batch that is too large or damaged, a damaged header and max_samples, pause one topic of a pattern, and the advised step costs only that batch; CHECKS=checksum takes one part", pace: waiting, kafka: oneBroker, needs: forPython, part: "alerts",
@@ -326,25 +297,16 @@ var onKafka = []check{
 		onlyFull: "the checks of a commit have no time left; worker/supervisor tests each case in virtual time",
 	},
 	{
-		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill; full: also from the six releases before", pace: waiting, kafka: oneBroker,
+		name: "month", doc: "a month on a source of two days goes through an upgrade, six changes of the spec, a new partition and a kill", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
 		small: `python .ci/faults/month.py --meters 10`,
-		full: `python .ci/faults/month.py
-			` + withRelease(beforeArrays, `python .ci/faults/month.py`) + `
-			` + withRelease(beforeReviews, `python .ci/faults/month.py`) + `
-			` + withRelease(firstExport, `python .ci/faults/month.py`) + `
-			` + withRelease(beforeWarnings, `python .ci/faults/month.py`) + `
-			` + withRelease(fewerGroups, `python .ci/faults/month.py`) + `
-			` + withRelease(firstSnapshots, `python .ci/faults/month.py`),
+		full:  `python .ci/faults/month.py`,
 	},
 	{
-		name: "warnings", doc: "results are exact or carry a warning: cut logs, a new time field, a month with kills and an unknown customer, a repair, and an upgrade; full: also from 0.8.0, 0.7.0 and 0.6.0, and from 0.5.0, which drops warnings", pace: waiting, kafka: oneBroker,
+		name: "warnings", doc: "results are exact or carry a warning: cut logs, a new time field, a month with kills and an unknown customer, a repair, and an upgrade", pace: waiting, kafka: oneBroker,
 		needs: withOlder(forPython),
 		small: `python .ci/faults/result_warnings.py --customers 20 upload rollup time mirror usage repair upgrade`,
-		full: `OLD_0_5=$(.ci/harness/release ` + beforeWarnings + `); export OLD_0_5; python .ci/faults/result_warnings.py
-			` + withRelease(beforeArrays, `python .ci/faults/result_warnings.py upgrade`) + `
-			` + withRelease(beforeReviews, `python .ci/faults/result_warnings.py upgrade`) + `
-			` + withRelease(firstExport, `python .ci/faults/result_warnings.py upgrade`),
+		full:  `python .ci/faults/result_warnings.py`,
 	},
 	{
 		name: "queries", doc: "Nexmark's q5, q7 and q8 and the Yahoo Streaming Benchmark, on three workers with kills, against SQLite", pace: waiting, kafka: oneBroker,
@@ -358,7 +320,7 @@ var onKafka = []check{
 		full:  `for seed in 1 2 3; do for part in rankings recipes logs; do python .ci/results/language/$part.py --seed $seed; done; done`,
 	},
 	{
-		name: "rounding", doc: "random bills with refunds and tax, most of them at or next to a half cent, against Python's Decimal", pace: waiting, kafka: oneBroker, needs: []*need{aggrun, python, release06},
+		name: "rounding", doc: "random bills with refunds and tax, most of them at or next to a half cent, against Python's Decimal", pace: waiting, kafka: oneBroker, needs: forPython,
 		small: `python .ci/results/language/bills.py --bills 10000`,
 		full:  `python .ci/results/language/bills.py`,
 	},
@@ -399,8 +361,8 @@ var onKafka = []check{
 		onlyFull: "it builds aggrun for six platforms, and Helm, crane and Compose; `test` checks the packing, the templates and the commands",
 	},
 	{
-		name: "kubernetes", doc: "Helm 3 and 4 install, upgrade and roll back the chart on a real control plane, with real workers; CHECKS=rollouts takes one case", pace: alone, kafka: oneBroker, needs: []*need{aggrun, python, release08}, ownParts: 1,
-		full: `.ci/harness/checkout ` + sharedConfigMap + ` "$WORK"
+		name: "kubernetes", doc: "Helm 3 and 4 install, upgrade and roll back the chart on a real control plane, with real workers; CHECKS=rollouts takes one case", pace: alone, kafka: oneBroker, needs: withOlder(forPython), ownParts: 1,
+		full: `.ci/harness/checkout ` + lastRelease + ` "$WORK"
 			OLD_CHART=$WORK/deploy/helm/aggrun python .ci/integrations/kubernetes/check.py ${CHECKS:-}`,
 		onlyFull: "it installs Kubernetes and Helm with micromamba, and waits for dozens of rollouts",
 	},
