@@ -442,6 +442,8 @@ var ofCode = []check{
 		`AGGRUN_TEST_LONG=1 go test -count=1 -tags failpoints -run 'TestParseFailure|TestFailingClient' ./cmd/aggrun`),
 	sameSizes(check{name: "purego", doc: "the tests of the code that replaces assembly on other processors", pace: computing},
 		`go test -tags purego `+withAssembly),
+	sameSizes(check{name: "library", doc: "the last release's example of the Go packages compiles and runs unchanged, in a module outside the checkout", pace: computing},
+		`.ci/integrations/library `+lastRelease),
 	sameSizes(check{name: "site", doc: "the manual builds as a site, with no broken link or anchor and with every page in the navigation", pace: computing},
 		`.ci/tools/site/run test; .ci/tools/site/run build "$WORK"`),
 	sameSizes(check{name: "workflows", doc: "actionlint on the workflows of GitHub", pace: computing},
