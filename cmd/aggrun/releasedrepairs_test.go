@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// This test continues the state that tells an audit which repairs need a review. It works like those in
+// These tests continue the state that tells an audit which repairs need a review. They work like those in
 // releasedfeatures_test.go.
 
 // The release has changed where after writing 1 and 2 April, and has then backfilled 1 April. Only its checkpoint says
@@ -52,6 +52,28 @@ pipelines:
 			s.wantRepairsInApril(editedAgain, "01-06 review", "06-09")
 		},
 	})
+}
+
+const dailyTotals = `
+pipelines:
+  p:
+    source: {topics: a, format: json}
+    window: 1d
+    aggregates: {total: sum(kwh)}
+    sink: {topic: out, format: json}
+`
+
+// Release 0.7.0 is the last that does not record since when a spec is unchanged, so later ones add no recording. It has
+// read the days from 1 to 6 April with dailyTotals, and nothing shows that the spec was the same all along.
+func TestReleasedWindowsOfUnknownSpec(t *testing.T) {
+	t.Parallel()
+	s := feature{retention: forEver}.stage(t)
+	s.load("testdata/released/features/unknown-spec/0.7.0.jsonl")
+	path := s.spec(dailyTotals)
+	s.writeUsage(7, 9)
+	s.catchUp(path)
+	s.writeUsage(1, 8)
+	s.wantRepairsInApril(path, "01-06 review", "06-09") // The open day has been read again from its beginning.
 }
 
 // wantRepairsInApril audits all windows, and compares the days of April 2024 at which each printed backfill begins and
