@@ -43,16 +43,19 @@ know yet. It never connects to the database.`,
 		Args:      cobra.MatchAll(atMost(1), cobra.OnlyValidArgs),
 		RunE: func(c *cobra.Command, args []string) error {
 			wantsTables := slices.Contains(args, "tables")
+			wantsTopics := slices.Contains(args, "topics")
 			switch {
-			case wantsTables && (json || topics.topics || topics.into != ""):
-				return errors.New("schema: tables are printed as SQL, so --json, --topics and --into do not apply")
+			case wantsTables && (json || topics.into != ""):
+				return errors.New("schema: tables are printed as SQL, so --json and --into do not apply")
 			case wantsTables:
 				return tables.print(c.Context(), s, &topics.inspection)
 			case tables.isSet():
 				return errors.New("schema: --database, --role, --offline and --schemas require the argument \"tables\"")
-			}
-			if topics.topics = topics.topics || len(args) > 0; topics.wanted() {
-				return topics.download(c.Context(), s, json)
+			case wantsTopics && topics.into != "" && !json:
+				return topics.download(c.Context(), s)
+			case wantsTopics || topics.isSet():
+				return errors.New("schema: downloading topic schemas requires the argument \"topics\" and the flags -f and " +
+					"--into, and does not support --json")
 			}
 			text := aggrun.Schema()
 			if json {

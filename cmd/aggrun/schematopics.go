@@ -17,25 +17,19 @@ import (
 // topicSchemas are the flags of schema topics.
 type topicSchemas struct {
 	inspection
-	topics bool
-	into   string
+	into string
 }
 
 func (o *topicSchemas) bind(fs *pflag.FlagSet) {
-	fs.BoolVar(&o.topics, "topics", false, "the same as aggrun schema topics")
 	fs.StringVar(&o.into, "into", "", "write the topic schemas to the folder `DIR`")
 	_ = cobra.MarkFlagDirname(fs, "into") // the flag exists
 	o.specs.bind(fs)
 	o.bindCluster(fs)
 }
 
-func (o *topicSchemas) wanted() bool { return o.topics || o.into != "" || len(o.paths) > 0 }
+func (o *topicSchemas) isSet() bool { return o.into != "" || len(o.paths) > 0 }
 
-func (o *topicSchemas) download(ctx context.Context, s streams, json bool) error {
-	if !o.topics || o.into == "" || json {
-		return errors.New("schema: downloading topic schemas requires the argument \"topics\" and the flags -f and " +
-			"--into, and does not support --json")
-	}
+func (o *topicSchemas) download(ctx context.Context, s streams) error {
 	loaded, plans, err := o.load()
 	if err != nil {
 		return err

@@ -22,7 +22,7 @@ func TestPlanOfflineChecksSpans(t *testing.T) {
 		if out := s.run(append(offline, s.spec(text))...).stdout; strings.Count(out, "has no schema file") != 2 {
 			t.Errorf("want a note for the source and for the spans:\n%s", out)
 		}
-		s.must("schema", "--topics", "--into", offline[4], "-f", s.spec(text))
+		s.must("schema", "topics", "--into", offline[4], "-f", s.spec(text))
 		s.must(append(offline, s.spec(text))...)
 		for _, field := range []string{"start", "end", "keep"} {
 			o := s.run(append(offline, s.spec(strings.Replace(text, field+": ", field+": x", 1)))...)
