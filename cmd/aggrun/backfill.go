@@ -170,7 +170,7 @@ func (f *specs) withSink(plans []*planner.Plan, sink string) ([]*planner.Plan, e
 	}
 	var moved []*planner.Plan
 	for _, p := range plans {
-		plan, err := planner.Compile(p.Spec.WithSink(sink), planner.Options{VM: f.vm})
+		plan, err := planner.Compile(p.Spec.WithSink(sink), planner.Options{})
 		if err != nil {
 			return nil, fmt.Errorf("--sink %s cannot be the sink.topic of pipeline %s:\n%w", sink, p.Spec.Name, err)
 		}

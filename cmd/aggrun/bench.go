@@ -112,7 +112,6 @@ func (o *benchOptions) bind(fs *pflag.FlagSet) {
 	flags.Under(troubleshooting, fs, func(fs *pflag.FlagSet) {
 		fs.StringVar(&o.profile, "profile", "", "write a CPU profile of every process to the folder `DIR`")
 	})
-	o.bindVM(fs)
 	o.bindLog(fs, "warn")
 	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
 	o.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
@@ -155,14 +154,14 @@ func (o *benchOptions) run(ctx context.Context, s streams) error {
 		return err
 	}
 	b := bench.Bench{
-		Works: works, Format: spec.Format(o.written.word), VM: o.vm, WarmUp: o.warmUp, Runs: o.runs, Idle: o.idle, Profile: o.profile, Tell: s.err,
+		Works: works, Format: spec.Format(o.written.word), WarmUp: o.warmUp, Runs: o.runs, Idle: o.idle, Profile: o.profile, Tell: s.err,
 		Self: bench.Self{Args: o.jobArguments(), Stderr: s.err},
 	}
 	if len(o.paths) > 0 {
 		if _, _, err := o.specs.load(); err != nil { // the measured processes load the specs again
 			return err
 		}
-		b.Chosen = &bench.Chosen{Paths: o.paths, Tags: o.tags, Exclude: o.exclude, Only: o.only, VM: o.vm}
+		b.Chosen = &bench.Chosen{Paths: o.paths, Tags: o.tags, Exclude: o.exclude, Only: o.only}
 	}
 	where, stop, err := o.cluster(&b.Cluster, works)
 	if err != nil {

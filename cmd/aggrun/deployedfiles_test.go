@@ -38,8 +38,8 @@ func TestDeployedAuditTakesSharedFlags(t *testing.T) {
 		return command.Flags()
 	}
 	ofAudit := flagsOf("audit")
-	// The workers' --complete-from is about their first start, and --vm does not change any result.
-	leftOut := []string{"complete-from", "vm", "help"}
+	// The workers' --complete-from is about their first start.
+	leftOut := []string{"complete-from", "help"}
 	flagsOf("run").VisitAll(func(f *pflag.Flag) {
 		want := ofAudit.Lookup(f.Name) != nil && !slices.Contains(leftOut, f.Name)
 		if got := passedOn.MatchString("--" + f.Name); got != want {

@@ -68,6 +68,6 @@ func loadText(name, text string) (*spec.Spec, []*planner.Plan, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	plans, err := compile(loaded.Pipelines, planner.Options{})
+	plans, err := compile(loaded.Pipelines)
 	return loaded, plans, err
 }

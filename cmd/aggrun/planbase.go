@@ -37,7 +37,7 @@ func (o *planOptions) loadBase() (b base) {
 		return b
 	}
 	for _, p := range b.spec.Pipelines {
-		if plans, err := compile([]spec.Pipeline{p}, planner.Options{}); err == nil {
+		if plans, err := compile([]spec.Pipeline{p}); err == nil {
 			b.plans = append(b.plans, plans...)
 		} else {
 			b.invalid = append(b.invalid, p.Identity())

@@ -31,7 +31,6 @@ type recomputing struct {
 func (o *recomputing) bindCluster(fs *pflag.FlagSet) {
 	o.group.bind(fs, "the group `NAME` that the workers use, as in the run command")
 	o.bindLog(fs, "warn")
-	o.bindVM(fs)
 	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
 	o.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
 }

@@ -55,7 +55,6 @@ It exits with status 1 if a test fails, or if there are no tests.`,
 	fs.BoolVar(&o.Update, "update", false, "rewrite the files of expected results instead of comparing against them")
 	fs.StringVar(&o.Schemas, "schemas", "", "look for TOPIC.avsc, .proto or .schema.json in `DIR` first, and then beside the test; without one, the schema is inferred")
 	fs.Var(&o.format, formatFlag, "print failures as text, or as annotations for GitHub Actions")
-	o.bindVM(fs)
 	return c
 }
 

@@ -10,7 +10,13 @@ import (
 	"github.com/aggrun/aggrun/spec"
 )
 
+// The tests that compare the two evaluators rely on Options.VM reaching every expression.
 func TestExplain(t *testing.T) {
+	t.Run("columns", func(t *testing.T) { testExplain(t, planner.Options{}, "columns") })
+	t.Run("vm", func(t *testing.T) { testExplain(t, planner.Options{VM: true}, "vm") })
+}
+
+func testExplain(t *testing.T, options planner.Options, backend string) {
 	p, err := planner.Compile(spec.Pipeline{
 		Name: "p",
 		Sources: []spec.Source{
@@ -27,7 +33,7 @@ func TestExplain(t *testing.T) {
 			{Name: "labels", Text: `count_distinct(name) + count_if(upper(name) == "A")`},
 		},
 		Sink: spec.Sink{Topic: "out"},
-	}, planner.Options{})
+	}, options)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,6 +61,9 @@ func TestExplain(t *testing.T) {
 		`x * 2 by [columns]: mean`,
 		`x > 1 by [columns]: count_if`,
 		`name by []: count_distinct`, `upper(name) == "A" by [columns]: count_if`,
+	}
+	for i := range want {
+		want[i] = strings.Replace(want[i], "columns", backend, 1)
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))

@@ -81,7 +81,7 @@ type Plan struct {
 // Options say how a plan is run.
 type Options struct {
 	// VM runs every expression on expr's virtual machine. It gives the same results as columns, but
-	// is slower.
+	// is slower. Tests use it to compare the two.
 	VM bool
 	// Results is about how many results one commit takes; 0 means 10,000. If two windows have that
 	// many groups each, the second waits for the next commit.

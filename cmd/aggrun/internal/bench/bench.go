@@ -37,7 +37,6 @@ type Bench struct {
 	Works   []Work
 	Chosen  *Chosen     // replaces the works' own pipelines
 	Format  spec.Format // of records and results; "": that of the pipeline
-	VM      bool        // evaluate the works' own pipelines by expr's virtual machine
 	WarmUp  int         // first turns of each work, which do not count
 	Runs    int         // turns that count
 	Idle    int         // idle pipelines; each turn then has one more process, which runs them beside the measured one
@@ -158,7 +157,7 @@ func (b Bench) choose(dir string, w Work) (Chosen, error) {
 		return chosen, nil
 	}
 	path := filepath.Join(dir, w.Name+".yaml")
-	return Chosen{Paths: []string{path}, VM: b.VM, Format: format}, os.WriteFile(path, []byte(w.Text), 0o600)
+	return Chosen{Paths: []string{path}, Format: format}, os.WriteFile(path, []byte(w.Text), 0o600)
 }
 
 func names(topics int) (name string, all []string) {

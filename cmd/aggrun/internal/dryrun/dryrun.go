@@ -22,7 +22,7 @@ import (
 // language they are written.
 func Print(w io.Writer, cfg kafka.Config, plans []*planner.Plan) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(t, "brokers\t%s%s\n", orNone(strings.Join(cfg.Brokers, ", ")), by(present(cfg.Cluster.String())))
+	fmt.Fprintf(t, "brokers\t%s%s\n", orNone(strings.Join(cfg.Brokers, ", ")), inParentheses(cfg.Cluster.String()))
 	registries := map[string]string{spec.SourceRegistry: "", spec.SinkRegistry: ""}
 	maps.Copy(registries, cfg.Registries)
 	for _, name := range slices.Sorted(maps.Keys(registries)) {
@@ -30,7 +30,7 @@ func Print(w io.Writer, cfg kafka.Config, plans []*planner.Plan) error {
 		if r := cfg.Access[name]; r != nil {
 			how = r.String()
 		}
-		fmt.Fprintf(t, "registry %s\t%s%s\n", name, orNone(registries[name]), by(present(how)))
+		fmt.Fprintf(t, "registry %s\t%s%s\n", name, orNone(registries[name]), inParentheses(how))
 	}
 	for _, p := range plans {
 		fmt.Fprintf(t, "\npipeline %s\n", p.Spec.Name)
@@ -42,12 +42,12 @@ func Print(w io.Writer, cfg kafka.Config, plans []*planner.Plan) error {
 	return t.Flush()
 }
 
-// present returns text as a list, which is empty if there is no text.
-func present(text string) []string {
+// inParentheses returns a remark that follows a value, or "" if there is none.
+func inParentheses(text string) string {
 	if text == "" {
-		return nil
+		return ""
 	}
-	return []string{text}
+	return " (" + text + ")"
 }
 
 // line is one fact about a plan.
@@ -83,7 +83,7 @@ func readingSource(p *planner.Plan, src spec.Source) []line {
 	} else if src.Format.Schemaless() {
 		lines[0] = line{"format", string(src.Format)}
 	} else if src.Schema != nil {
-		lines[0] = line{"format", fmt.Sprintf("%s, using the schema %s%s", src.Format, src.Schema.Path, by(present(src.Schema.Message)))}
+		lines[0] = line{"format", fmt.Sprintf("%s, using the schema %s%s", src.Format, src.Schema.Path, inParentheses(src.Schema.Message))}
 	}
 	for _, l := range src.Lookups {
 		rows := specfields.Text(p.Spec, src.Path+".lookup."+l.Name+" rows")
@@ -173,8 +173,7 @@ func exporting(p *planner.Plan, cfg kafka.Config) []line {
 	return []line{{"export table", to}, {"export group", groupname.OfExport(group)}}
 }
 
-// expressions returns a line for each expression under a path, with its text and
-// the back end that evaluates it.
+// expressions returns a line for each expression under a path.
 func expressions(p *planner.Plan, path, name string) (lines []line) {
 	for _, e := range p.Expressions() {
 		if rest, ok := strings.CutPrefix(e.Path, path); ok {
@@ -182,7 +181,7 @@ func expressions(p *planner.Plan, path, name string) (lines []line) {
 			if rest != "" {
 				text = rest + " = " + text
 			}
-			lines = append(lines, line{name, text + "   (" + e.Backend + ")"})
+			lines = append(lines, line{name, text})
 			name = " "
 		}
 	}
@@ -206,7 +205,7 @@ func accumulators(p *planner.Plan) []line {
 		lines = append(lines, line{" ", fmt.Sprintf("%d for each field: %s", len(kept), shared(kept))})
 	}
 	for _, a := range p.Accumulated() {
-		lines = append(lines, line{" ", fmt.Sprintf("%d for %s%s: %s", len(a.Readers), oneLine(a.Of), by(a.Backends), shared(a.Readers))})
+		lines = append(lines, line{" ", fmt.Sprintf("%d for %s: %s", len(a.Readers), oneLine(a.Of), shared(a.Readers))})
 	}
 	if len(lines) == 1 {
 		lines[0].text += " only the number of records"
@@ -234,12 +233,4 @@ func shared(readers [][]string) string {
 		texts = append(texts, strings.Join(names, "+"))
 	}
 	return strings.Join(texts, ", ")
-}
-
-// by returns the back ends that evaluate an argument, or "" for a field.
-func by(backends []string) string {
-	if len(backends) == 0 {
-		return ""
-	}
-	return " (" + strings.Join(backends, ", ") + ")"
 }
