@@ -134,6 +134,7 @@ func assemble(sources []source, opts Options) (*Spec, Errors) {
 		s.Tests = testsOf(evaluated, r)
 	}
 	at.excerpt(s, files)
+	at.reportDroppedNegations(s, r)
 	requireTogether(sc, user, at, r)
 	sc.release() // not deferred: a panic may have left it half evaluated
 	if !r.torn && len(s.Pipelines) == 0 && len(r.errs) == 0 {

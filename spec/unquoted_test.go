@@ -72,6 +72,7 @@ func TestHintsToQuote(t *testing.T) {
 	}
 	f("source: {topics: t, derive: {n: a ?? b, m: f(a, b)}}", "p.yaml:5:37: ", "'a ?? b'\np.yaml:5:48: ", "'f(a, b)'")
 	f(`source: {topics: t, where: s == "a #b"}`, `'s == "a #b"'`)
+	f("source:\n  topics: t\n  where: ! ok", "p.yaml:7:14: pipelines.p.source.where: YAML drops the !", "'!ok'")
 	f("having: - a > 1", "'- a > 1'")
 	f("having: a &&\n  b ? c : d", "whole expression in single quotes")
 	f("having: a\n  ? c\n  : d", "whole expression in single quotes")

@@ -68,16 +68,7 @@ func ambiguousFiles(p spec.Pipeline) (found []finding.Finding) {
 
 // ExpressionFindings returns the part of SpecFindings that is about expressions.
 func ExpressionFindings(plan *planner.Plan) []finding.Finding {
-	return slices.Concat(negationWarnings(plan), expectWarnings(plan), extractNotes(plan), plan.InvisibleNotes(),
-		plan.CountWarnings())
-}
-
-// negationWarnings returns the warnings about expressions whose leading ! YAML has dropped.
-func negationWarnings(plan *planner.Plan) (found []finding.Finding) {
-	for _, e := range plan.Spec.DroppedNegations() {
-		found = append(found, finding.FromError(finding.SettingIgnored, e))
-	}
-	return found
+	return slices.Concat(expectWarnings(plan), extractNotes(plan), plan.InvisibleNotes(), plan.CountWarnings())
 }
 
 // expectWarnings returns the warnings about conditions in source.expect that never see the rows which they are meant to catch.

@@ -65,7 +65,6 @@ func TestFindingsOfSettings(t *testing.T) {
 		f("weeks of the calendar", reading("t")+", window: 1w")
 		f("seven days from a chosen day", reading("t")+", window: {size: 7d, offset: 3d}")
 		f("the last seven days", reading("t")+", window: {size: 7d, advance: 1d}")
-		f("YAML drops a negation", "pipelines:\n  p:\n    source:\n      topics: t\n      where: ! ok\n    window: 1m\n    operations: max\n", ignored(1)...)
 	})
 }
 
