@@ -61,7 +61,11 @@ func readSchemaFiles(s *Spec, r *report) {
 			if src.Schema == nil || r.seen[p.path(path)] || r.seen[p.path(src.Path+".format.type")] {
 				continue
 			}
-			name, _ := specpath.Resolve(p.Pos(path).File, src.Schema.Path)
+			name, err := specpath.Resolve(p.Pos(path).File, src.Schema.Path)
+			if err != nil {
+				r.add(p.Pos(path), p.path(path), "%v", err)
+				continue
+			}
 			k := key{name, filepath.Dir(p.Pos(path).File), src.Format}
 			if files[k] == nil {
 				files[k] = readSchemaFile(k.name, k.from, k.format)

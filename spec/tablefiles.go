@@ -24,7 +24,10 @@ type tableUse struct {
 	*Lookup
 	pipeline *Pipeline
 	source   Source
-	options  tablefile.Options // set by readTables
+
+	// readTables sets these.
+	fileName string // the path of the table from the working directory
+	options  tablefile.Options
 }
 
 // tableUses returns all lookups of a spec.
@@ -44,8 +47,14 @@ func readTables(s *Spec) (errs Errors) {
 	type encodedFile struct{ path, encoding string }
 	byFile := map[encodedFile][]tableUse{}
 	for _, use := range tableUses(s) {
+		name, err := specpath.Resolve(use.pipeline.Pos(use.path("file")).File, use.File)
+		if err != nil {
+			errs = append(errs, use.errorf("file", "%v", err))
+			continue
+		}
+		use.fileName = name
 		use.options = use.findOptions()
-		file := encodedFile{realPath(use.fileName()), use.Encoding}
+		file := encodedFile{realPath(use.fileName), use.Encoding}
 		byFile[file] = append(byFile[file], use)
 	}
 	for _, uses := range byFile {
@@ -60,7 +69,7 @@ func readTables(s *Spec) (errs Errors) {
 // The exception is a lookup whose columns do not single out a section, because it reads only its key, for example. Specs
 // of release 0.6.0 rely on its getting the section that all lookups find together, so it still does, with a warning.
 func readTableFile(uses []tableUse) (errs Errors) {
-	joint, err := tablefile.Read(uses[0].fileName(), jointOptions(uses))
+	joint, err := tablefile.Read(uses[0].fileName, jointOptions(uses))
 	if _, isOfRows := errors.AsType[tablefile.LineError](err); err != nil && !isOfRows {
 		return Errors{uses[0].unreadable(err)}
 	}
@@ -77,7 +86,7 @@ func readTableFile(uses []tableUse) (errs Errors) {
 	}
 	for len(uses) > 0 {
 		first := uses[0]
-		found, err := tablefile.Read(first.fileName(), first.options)
+		found, err := tablefile.Read(first.fileName, first.options)
 		if err != nil {
 			return append(errs, first.unreadable(err))
 		}
@@ -121,11 +130,11 @@ func (u tableUse) unreadable(err error) Error {
 	inLine, hasLine := errors.AsType[tablefile.LineError](err)
 	switch {
 	case hasLine:
-		return errorInTable(u.fileName(), inLine)
+		return errorInTable(u.fileName, inLine)
 	case errors.Is(err, fs.ErrNotExist) && !filepath.IsAbs(u.File):
-		return u.errorf("file", "cannot read %s: %s; the path is relative to the spec file", u.fileName(), reason(err))
+		return u.errorf("file", "cannot read %s: %s; the path is relative to the spec file", u.fileName, reason(err))
 	}
-	return u.errorf("file", "cannot read %s: %s", u.fileName(), reason(err))
+	return u.errorf("file", "cannot read %s: %s", u.fileName, reason(err))
 }
 
 // shareTable gives a table to some lookups, and checks it for each of them.
@@ -155,12 +164,6 @@ func (u tableUse) path(field string) string { return u.source.Path + ".lookup." 
 
 func (u tableUse) errorf(field, format string, args ...any) Error {
 	return u.pipeline.Errorf(u.path(field), format, args...)
-}
-
-// fileName returns the path of the table from the working directory.
-func (u tableUse) fileName() string {
-	name, _ := specpath.Resolve(u.pipeline.Pos(u.path("file")).File, u.File)
-	return name
 }
 
 // columns returns the columns that the lookup's definition names, by the path of their setting.

@@ -161,7 +161,10 @@ func (p *parser) listOrFile(f place, each func(place)) (file string) {
 	case file == "":
 		p.wrong(f, want)
 	default:
-		file, _ = specpath.Resolve(f.Pos.File, file)
+		var err error
+		if file, err = specpath.Resolve(f.Pos.File, file); err != nil {
+			p.errs = append(p.errs, f.errorf("%v", err))
+		}
 	}
 	return file
 }

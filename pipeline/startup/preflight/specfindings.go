@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aggrun/aggrun/internal/files/specpath"
 	"github.com/aggrun/aggrun/internal/report/advice"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/specfields"
@@ -19,8 +18,7 @@ import (
 // and StageFields, because plan and the worker combine those with what the topics show.
 func SpecFindings(plan *planner.Plan, loaded []*planner.Plan) []finding.Finding {
 	return slices.Concat(TableWarnings(plan), plan.PriceWarnings(), SliceWarnings(plan, loaded),
-		ExpressionFindings(plan), ignoredSettings(plan), ignoredZones(plan), ambiguousFiles(plan.Spec),
-		weeksInDays(plan.Spec))
+		ExpressionFindings(plan), ignoredSettings(plan), ignoredZones(plan), weeksInDays(plan.Spec))
 }
 
 // weeksInDays notes the window sizes such as 7d. They are counted from 1970-01-01, which was a Thursday. Whoever has set an
@@ -41,27 +39,6 @@ func weeksInDays(p spec.Pipeline) (found []finding.Finding) {
 			"For weeks that begin on Monday, use the size %dw.", w.Length(), w.Size/week)
 		f.Severity = finding.Note
 		found = append(found, f.Titled("Weeks begin on Thursday").At(p, path))
-	}
-	return found
-}
-
-// ambiguousFiles warns of the paths of tables and schemas that lead to two files, because the spec's folder is a link.
-func ambiguousFiles(p spec.Pipeline) (found []finding.Finding) {
-	check := func(path, name string) {
-		if read, shadowed := specpath.Resolve(p.Pos(path).File, name); shadowed != "" {
-			f := finding.New(finding.FileAmbiguous, "The folder of this spec is reached through a link, so %s can mean two "+
-				"files. aggrun reads %s, which is beside the link, and not %s. Remove the one that you do not mean, or write "+
-				"an absolute path.", name, read, shadowed)
-			found = append(found, f.At(p, path).Keyed(path))
-		}
-	}
-	for _, source := range p.AllSources() {
-		for _, l := range source.Lookups {
-			check(source.Path+".lookup."+l.Name+".file", l.File)
-		}
-		if source.Schema != nil {
-			check(source.Path+".format.schema", source.Schema.Path)
-		}
 	}
 	return found
 }

@@ -1,19 +1,14 @@
 package preflight_test
 
 import (
-	"errors"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
-	"github.com/aggrun/aggrun/spec"
 )
 
 // The script specfindings.txtar of cmd/aggrun expects the same warnings from vet, plan, eval and test.
@@ -65,27 +60,5 @@ func TestFindingsOfSettings(t *testing.T) {
 		f("weeks of the calendar", reading("t")+", window: 1w")
 		f("seven days from a chosen day", reading("t")+", window: {size: 7d, offset: 3d}")
 		f("the last seven days", reading("t")+", window: {size: 7d, advance: 1d}")
-	})
-}
-
-func TestFileBehindALinkedFolder(t *testing.T) {
-	playWithoutCluster(t, "specfindings-link", func(s *scene) {
-		const table = "id,city\na,b\n"
-		s.file("sites.csv", table)
-		if err := errors.Join(os.MkdirAll(filepath.Join(s.dir, "real", "specs"), 0o755), os.Symlink("real/specs", filepath.Join(s.dir, "link"))); err != nil {
-			t.Fatal(err)
-		}
-		s.file("real/specs/a.yaml", specText(reading("t", "lookup: {s: {file: ../sites.csv, key: id}}")+", group_by: s.city"))
-		f := func(title string, want ...finding.Code) {
-			loaded, err := spec.Load([]string{filepath.Join(s.dir, "link", "a.yaml")}, spec.Options{})
-			if err != nil {
-				t.Fatal(err)
-			}
-			plan, err := planner.Compile(loaded.Pipelines[0], planner.Options{})
-			s.record(title, preflight.Report{Findings: preflight.SpecFindings(plan, nil)}, err, want)
-		}
-		f("there is one file")
-		s.file("real/sites.csv", table)
-		f("there are two", finding.FileAmbiguous)
 	})
 }
