@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/aggrun/aggrun/internal/exprsyntax"
 	tables "github.com/aggrun/aggrun/internal/files/lookup"
@@ -66,8 +65,8 @@ func readTables(s *Spec) (errs Errors) {
 // readTableFile reads the one file that all uses name. Each lookup gets the rows that it would find alone, so that one
 // pipeline does not change the results of another. Those that find the same rows share them.
 //
-// The exception is a lookup whose columns do not single out a section, because it reads only its key, for example. Specs
-// of release 0.6.0 rely on its getting the section that all lookups find together, so it still does, with a warning.
+// A lookup whose columns do not single out a section, because it reads only its key, for example, is an error if the other
+// lookups show that the file has sections. Alone it would take the names of the sections for its keys.
 func readTableFile(uses []tableUse) (errs Errors) {
 	joint, err := tablefile.Read(uses[0].fileName, jointOptions(uses))
 	if _, isOfRows := errors.AsType[tablefile.LineError](err); err != nil && !isOfRows {
@@ -79,9 +78,12 @@ func readTableFile(uses []tableUse) (errs Errors) {
 		if len(others) > 0 && joint.HasEntries() { // The file has sections, and a key alone does not choose among them.
 			unsure, suited = splitBy(func(o tablefile.Options) bool { return len(o.Read) == 0 }, suited)
 		}
-		borrowing, others := splitBy(joint.StandsIn, others)
-		borrowed := joint.AsBorrowed().WithCache(new(sync.Map))
-		errs = slices.Concat(shareTable(joint.Table, suited), shareTable(borrowed, slices.Concat(unsure, borrowing)))
+		sectionless, others := splitBy(joint.StandsIn, others)
+		for _, use := range slices.Concat(unsure, sectionless) {
+			errs = append(errs, use.errorf("file", "%s has several sections, and the columns that this lookup reads do not show "+
+				"which one it means. Move its rows to a file of their own", use.fileName))
+		}
+		errs = append(errs, shareTable(joint.Table, suited)...)
 		uses = others
 	}
 	for len(uses) > 0 {

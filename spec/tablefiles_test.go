@@ -87,7 +87,7 @@ test: 1
 	}
 }
 
-// Each case has some pipelines, and the key of the first row that the lookup of each must see.
+// Each case has some pipelines, and the key of the first row that the lookup of each must see, or "" if it must be refused.
 func TestEachLookupFindsItsOwnRows(t *testing.T) {
 	type use struct{ key, source, aggregate, want string }
 	f := func(table string, isShared bool, uses ...use) {
@@ -98,6 +98,15 @@ func TestEachLookupFindsItsOwnRows(t *testing.T) {
 				i, u.key, u.source, u.aggregate)
 		}
 		s, err := loadArchive(t, txtar.Parse([]byte(text)))
+		if slices.ContainsFunc(uses, func(u use) bool { return u.want == "" }) {
+			for i, u := range uses {
+				refusal := fmt.Sprintf("p%d.source.lookup.t.file: t has several sections", i)
+				if strings.Contains(fmt.Sprint(err), refusal) != (u.want == "") {
+					t.Errorf("%v gives %v", u, err)
+				}
+			}
+			return
+		}
 		if err != nil {
 			t.Error(err)
 			return
@@ -121,11 +130,11 @@ func TestEachLookupFindsItsOwnRows(t *testing.T) {
 	f(sections, true, price, use{"m", "", `sum(t["list price"])`, "a"})
 	f(sections, true, price, use{"m", "expect: ['t.tax != nil']", price.aggregate, "a"})
 	f(sections, true, price, use{"m", "expect: ['t.price != nil']", "count()", "a"})
-	// These find no section alone, and keep the one that release 0.6.0 gave them.
-	f(sections, false, price, use{"m", "where: t.m != nil", "sum(n)", "a"})
+	// These find no section alone.
+	f(sections, false, price, use{"m", "where: t.m != nil", "sum(n)", ""})
 	const sparse = `{"models": {"a": {"price": 2, "off": 1, "name": "A"}, "b": {"price": 5}},
 		"regions": {"eu": {"name": "E"}}, "default": {"price": 1, "off": 0}}`
-	f(sparse, false, price, use{"m", "", "last(t.name)", "a"}, use{"m", "", "sum(t.off ?? 0)", "a"})
+	f(sparse, false, price, use{"m", "", "last(t.name)", ""}, use{"m", "", "sum(t.off ?? 0)", ""})
 	f(`{"a": {"price": 1}, "regions": {"eu": {"tax": 1}, "us": {"tax": 2}}}`, false, price, use{"m", "", "max(t.tax)", "eu"})
 	f(`{"base": "EUR", "USD": 1.1}`, false, use{"base", "", "max(t.USD)", "EUR"}, use{"code", "", "last(t.value)", "base"})
 	f("id,code,p\n1,a,2", true, use{"id", "", "max(t.p)", "1"}, use{"code", "", "last(t.id)", "a"})

@@ -6,25 +6,12 @@ import (
 	"strings"
 )
 
-const ownFile = "Give each section its own lookup, and if this warning stays, its own file"
-
-// AsBorrowed returns the same rows for a lookup that would get other rows beside other lookups.
-func (t *Table) AsBorrowed() *Table {
-	borrowed := *t
-	borrowed.isBorrowed = true
-	return &borrowed
-}
-
-// SectionDoubt returns a doubt if the rows are borrowed, or if an entry that was taken for a row has one of some columns
-// only further down. That is so for models and price in {"models": {"a": {"price": 2}}, "default": {"price": 1}}. A nested
-// column that is itself among the columns shows that the entry is meant as a row.
+// SectionDoubt returns a doubt if an entry that was taken for a row has one of some columns only further down. That is so
+// for models and price in {"models": {"a": {"price": 2}}, "default": {"price": 1}}. A nested column that is itself among
+// the columns shows that the entry is meant as a row.
 func (t *Table) SectionDoubt(read []string) *Doubt {
 	if !t.HasEntries() {
 		return nil
-	}
-	if t.isBorrowed {
-		return &Doubt{Line: t.Line(0), Msg: fmt.Sprintf("The columns that this lookup reads do not show which section it "+
-			"means, so its rows depend on the other lookups of the file. At present they begin with %.40q. %s", t.Entry(0), ownFile)}
 	}
 	var columns []int
 	for _, name := range read {
@@ -38,7 +25,8 @@ func (t *Table) SectionDoubt(read []string) *Doubt {
 			for row := range t.Len() {
 				if nested.cell(row) != "" && t.Cell(row, column) == "" {
 					return &Doubt{Line: t.Line(row), Msg: fmt.Sprintf("The entry %.40q was read as one row without %.40q, "+
-						"although it has %.80q. %s", t.Entry(row), t.columns[column].name, nested.name, ownFile)}
+						"although it has %.80q. Give each section its own lookup, and if this warning stays, its own file",
+						t.Entry(row), t.columns[column].name, nested.name)}
 				}
 			}
 		}

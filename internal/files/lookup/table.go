@@ -17,15 +17,14 @@ import (
 
 // Table has the rows of one file, in the order of the file. Rows and columns count from 0.
 type Table struct {
-	file       string
-	columns    []column
-	lines      []uint32 // for each row, the line of the file on which it begins
-	notation   Notation
-	digest     Digest
-	cache      Cache   // nil if nothing is remembered
-	entries    *column // for each row, the name of its entry; nil unless the file is an object of entries
-	encoding   *Doubt  // nil unless the text may have been decoded wrongly
-	isBorrowed bool    // see AsBorrowed
+	file     string
+	columns  []column
+	lines    []uint32 // for each row, the line of the file on which it begins
+	notation Notation
+	digest   Digest
+	cache    Cache   // nil if nothing is remembered
+	entries  *column // for each row, the name of its entry; nil unless the file is an object of entries
+	encoding *Doubt  // nil unless the text may have been decoded wrongly
 
 	shortRows, firstShortLine int // of the rows that had fewer cells than the header
 }
