@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/files/jsonlines"
 	tables "github.com/aggrun/aggrun/internal/files/lookup"
+	"github.com/aggrun/aggrun/internal/files/textfile"
 )
 
 // Lookup is an entry of source.lookup. It finds a row of a table for each record, and offers the columns of that row as
@@ -39,7 +39,7 @@ func (d decoder) lookups() []Lookup {
 		d.into(&l.File, "lookup", name, "file")
 		d.into(&l.Since, "lookup", name, "since")
 		d.into(&l.Encoding, "lookup", name, "encoding")
-		if err := jsonlines.CheckEncoding(l.Encoding); l.Encoding != "" && err != nil {
+		if err := textfile.CheckEncoding(l.Encoding); l.Encoding != "" && err != nil {
 			path := d.path + ".lookup." + name + ".encoding"
 			d.r.add(d.at.at[path], path, "%v", err)
 		}

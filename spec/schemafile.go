@@ -16,6 +16,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/files/protoschema"
 	"github.com/aggrun/aggrun/internal/files/specpath"
+	"github.com/aggrun/aggrun/internal/files/textfile"
 )
 
 // schemaFile holds the contents of a schema file. Each file is read only once, even if several sources name it.
@@ -107,7 +108,20 @@ func readSchemaFile(name, from string, format Format) *schemaFile {
 	default:
 		f.errs = checkJSON(name, f.content)
 	}
+	if len(f.errs) > 0 {
+		f.errs = append(f.errs, encodingErrors(name, f.content)...)
+	}
 	return f
+}
+
+// encodingErrors may explain why a schema file is invalid. In a valid one, stray bytes in a comment do no harm, and removing
+// them would change the fingerprint.
+func encodingErrors(name string, content []byte) Errors {
+	bad := textfile.Check(content, 1)
+	if bad == nil || protoschema.IsSet(content) {
+		return nil
+	}
+	return Errors{{Pos: Position{name, bad.Line, bad.Column}, Msg: bad.Error()}}
 }
 
 // readSchema reads a schema file. It converts CRLF to LF in a text file, because the content is part of the
@@ -155,6 +169,7 @@ func (f *schemaFile) compile(name string, folders []string) {
 	errs, _ := errors.AsType[protoschema.Errors](err)
 	for _, e := range errs {
 		f.errs = append(f.errs, Error{Pos: Position{cmp.Or(names[e.File], name), e.Line, e.Column}, Msg: e.Msg})
+		f.errs = append(f.errs, encodingErrors(names[e.File], f.imports[e.File])...)
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/display"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/internal/files/csvrecords"
-	"github.com/aggrun/aggrun/internal/files/jsonlines"
+	"github.com/aggrun/aggrun/internal/files/textfile"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/pipeline/command/eval"
@@ -74,15 +74,15 @@ in --time Date+Time. Columns without a name are called column_1, column_2 and so
 	o.decimal, o.dates = choice{allowed: csvrecords.Decimals}, choice{allowed: csvrecords.DateOrders}
 	fs.Var(&o.decimal, "decimal", "the decimal mark in CSV, if it cannot be detected")
 	fs.Var(&o.dates, "dates", "whether the day, the month or the year comes first in CSV, if it cannot be detected")
-	fs.StringVar(&o.Encoding, "encoding", "", "read the input in the encoding `NAME`, such as windows-1250 or shift_jis, "+
-		"if it is not in UTF-8 or UTF-16")
+	fs.StringVar(&o.Encoding, "encoding", "", "read the input in the encoding `NAME`, such as windows-1252 or shift_jis, "+
+		"if it is not in UTF-8 and has no byte order mark")
 	return c
 }
 
 var timeFlag = regexp.MustCompile(`^(.+?)(?::(s|ms|us|ns))?$`)
 
 func (o *evalOptions) run(ctx context.Context, s streams, path string) error {
-	if err := jsonlines.CheckEncoding(o.Encoding); o.Encoding != "" && err != nil {
+	if err := textfile.CheckEncoding(o.Encoding); o.Encoding != "" && err != nil {
 		return fmt.Errorf("--encoding: %w", err)
 	}
 	_, plans, err := o.load()

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"encoding/json"
 	"io"
 	"os"
@@ -10,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/files/textfile"
 	"github.com/aggrun/aggrun/internal/toplevel"
 	"github.com/spf13/cobra"
 )
@@ -70,7 +70,7 @@ func holdsRecords(path string) bool {
 	const mostBytes = 16 << 20
 	text, err := io.ReadAll(io.LimitReader(file, mostBytes))
 	var fields map[string]json.RawMessage
-	if err != nil || json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), &fields) != nil {
+	if err != nil || json.Unmarshal(textfile.Decode(text), &fields) != nil {
 		return true
 	}
 	for name := range fields {

@@ -16,7 +16,7 @@ func (c *column) takesUnits() bool { return c.use == Number || c.use == Unnamed 
 func (c *column) learnUnit(text string, n number, isNumber bool) {
 	if isNumber {
 		c.units.learnBare(n)
-	} else if a, ok := amountIn(inUTF8(text)); ok {
+	} else if a, ok := amountIn(text); ok {
 		c.units.learnAmount(a)
 		c.own.add(evidence{decimal: a.shows()})
 	}

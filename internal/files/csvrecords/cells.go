@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/aggrun/aggrun/internal/files/lookup"
+	"github.com/aggrun/aggrun/internal/files/textfile"
 	"github.com/aggrun/aggrun/internal/report/words"
 )
 
@@ -28,9 +29,6 @@ type Cells struct {
 	texts    []string
 	notation *Notation
 	short    shortRows
-
-	recoded     string // a cell that was not in UTF-8, as it was read
-	recodedLine int
 }
 
 // IsJSON reports whether a text that begins with head is JSON rather than CSV.
@@ -43,13 +41,20 @@ func OpenCells(in *bufio.Reader, needed []string) (*Cells, error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
+	wholeLines := head
+	if err == nil { // The head may end within a character.
+		wholeLines = head[:bytes.LastIndexByte(head, '\n')+1]
+	}
+	if bad := textfile.Check(wholeLines, 1); bad != nil {
+		return nil, bad
+	}
 	header, separator := bestHeader(head, needed)
 	c := &Cells{rows: rows{in: in, separator: separator}, header: textsOf(header.cells), line: header.line, head: bytes.Clone(head)}
 	for c.rows.line < header.line {
 		c.rows.next() // bestHeader has read the same rows
 	}
 	for i, written := range c.header {
-		if name := strings.Join(strings.FieldsFunc(c.decoded(written, c.line), isSpace), " "); name != "" {
+		if name := strings.Join(strings.FieldsFunc(written, isSpace), " "); name != "" {
 			c.named = append(c.named, i)
 			c.names = append(c.names, name)
 		}
@@ -90,7 +95,7 @@ func rankAsHeader(row row, needed []string) []int {
 	var names []string
 	for _, c := range row.cells {
 		if c.filled() {
-			names = append(names, inUTF8(c.text))
+			names = append(names, c.text)
 		}
 	}
 	if len(names) == 0 {
@@ -138,7 +143,7 @@ func (c *Cells) Next() (texts []string, line int, err error) {
 	}
 	c.texts = c.texts[:0]
 	for column, at := range c.named {
-		text := withoutFormula(strings.TrimFunc(c.decoded(row.cells[at].text, row.line), isSpace))
+		text := withoutFormula(strings.TrimFunc(row.cells[at].text, isSpace))
 		if !row.cells[at].quoted && nulls[text] || text == "#N/A" {
 			text = ""
 		}
@@ -147,20 +152,6 @@ func (c *Cells) Next() (texts []string, line int, err error) {
 	}
 	return c.texts, row.line, nil
 }
-
-// decoded returns a text in UTF-8, and keeps an example of those that were not. A cell of data is a better one than a name
-// in the header, which a user may not know by heart.
-func (c *Cells) decoded(text string, line int) string {
-	decoded := inUTF8(text)
-	if decoded != text && c.recodedLine <= c.line {
-		c.recoded = decoded
-		c.recodedLine = line
-	}
-	return decoded
-}
-
-// Recoded returns one of the cells so far that were read as Windows-1252 because they are not valid UTF-8, or "".
-func (c *Cells) Recoded() (text string, line int) { return c.recoded, c.recodedLine }
 
 // ShortRows returns how many rows so far had fewer cells than the header, and the line of the first.
 func (c *Cells) ShortRows() (count, firstLine int) { return c.short.count, c.short.firstLine }

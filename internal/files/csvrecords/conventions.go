@@ -67,7 +67,7 @@ func (r *Reader) learnDecimal(text string) {
 	points, commas := strings.Count(text, "."), strings.Count(text, ",")
 	confirms := points+commas == 1 && (points == 1 && r.file.decimal == point || commas == 1 && r.file.decimal == comma)
 	if points+commas > 0 && !confirms && (points != 3 || !isAddress(text)) {
-		amount, _ := withoutCurrency(strings.TrimSpace(inUTF8(text)))
+		amount, _ := withoutCurrency(strings.TrimSpace(text))
 		n, _ := numberIn(amount)
 		r.file.add(evidence{decimal: n.shows()})
 	}

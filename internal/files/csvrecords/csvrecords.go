@@ -10,6 +10,8 @@
 // error if no value settles the question. Reader.Notes reports the cells of a numeric column that could not be read as
 // numbers, since they are missing from the results.
 //
+// The text must have been decoded by package textfile. Invalid UTF-8 or a NUL in a table is a *textfile.Error.
+//
 // OpenCells reads a lookup table in the same dialects, but leaves its cells as text (cells.go, notation.go).
 package csvrecords
 
@@ -23,7 +25,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/files/jsonlines"
+	"github.com/aggrun/aggrun/internal/files/textfile"
 	"github.com/aggrun/aggrun/internal/report/words"
 )
 
@@ -74,8 +76,7 @@ type Reader struct {
 	bytesAhead int      // the memory of these rows
 	file       evidence // of all columns
 	object     []byte
-	skipped    int    // lines before the header
-	recoded    string // the first cell that was not in UTF-8, as it was read
+	skipped    int // lines before the header
 	short      shortRows
 
 	isPastUnits bool     // the rows of units, if any, have been skipped
@@ -230,11 +231,6 @@ func (r *Reader) Notes() (notes []string) {
 			"To add the time of day from another column, use `--time %s`", r.options.Time, r.fullTime))
 	}
 	notes = append(notes, r.assumedDecimal()...)
-	if r.recoded != "" {
-		notes = append(notes, fmt.Sprintf("warning: the file is not valid UTF-8, so it was read as Windows-1252, which gives "+
-			"%.40q. Use `--encoding windows-1252` if that is right, and otherwise name the file's encoding, such as %s",
-			r.recoded, jsonlines.UsualEncodings))
-	}
 	for _, c := range r.columns {
 		for _, note := range r.notesOf(c) {
 			notes = append(notes, "column "+c.name+": "+note)
@@ -268,10 +264,14 @@ func (r *Reader) notesOf(c column) []string {
 // than it needs to tell, so in may be a pipe.
 func Open(in *bufio.Reader, o Options) (table *Reader, rest io.Reader, err error) {
 	r := &Reader{options: o, rows: rows{in: in}}
-	switch seen, err := r.findHeader(); {
-	case errors.Is(err, errNoTable):
+	seen, err := r.findHeader()
+	if errors.Is(err, errNoTable) {
 		return nil, io.MultiReader(strings.NewReader(seen), in), nil
-	case err != nil:
+	}
+	if bad := textfile.Check([]byte(seen), 1); bad != nil { // This is also the likely cause if no header was found.
+		return nil, nil, bad
+	}
+	if err != nil {
 		return nil, nil, err
 	}
 	return r, nil, r.nameColumns()

@@ -87,7 +87,7 @@ func TestValues(t *testing.T) {
 		"t,x\n1,2\n2,#DIV/0!":         `{"t":1,"x":2} {"t":2,"x":"#DIV/0!"} column x: 1 of 2 values are not numbers and are not aggregated, such as "#DIV/0!" in line 3`,
 		"t,x\n1,2 kW":                 `{"t":1,"x":"2 kW"} column x: 1 of 1 values are not numbers and are not aggregated, such as "2 kW" in line 2`,
 		"Meters, all\n\nt,x\n1,2":     `{"t":1,"x":2} the header is on line 3, so the lines before it were skipped`,
-		"t,site\n1,Z\xfcrich":         `{"t":1,"site":"Zürich"} warning: the file is not valid UTF-8, so it was read as Windows-1252, which gives "Zürich". Use ` + "`--encoding windows-1252` if that is right, and otherwise name the file's encoding, such as windows-1250, windows-1251, gbk or shift_jis",
+		"t,site\n1,Z\xfcrich":         "error: 2: the file is not valid UTF-8. Save the file as UTF-8",
 		"Reading, wait\n{\"t\":1}\n":  "no table",
 		"[{\"t\":1,\"x\":2},\n{}]":    "no table",
 		`"{\"t\":1,\"x\":2}"` + "\n1": "no table",

@@ -10,9 +10,7 @@ import (
 	"slices"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 
-	"github.com/aggrun/aggrun/internal/files/jsonlines"
 	"github.com/aggrun/aggrun/internal/report/words"
 )
 
@@ -145,15 +143,11 @@ func (r *Reader) noHeader(widest, lines []string, seen string) error {
 		}
 	}
 	switch {
-	case r.options.Time != "" && widest != nil && !utf8.ValidString(strings.Join(widest, "")) && !isASCII(r.options.Time):
-		return fmt.Errorf("the header has no column %s for the event time, but it is not valid UTF-8 and was read as %s. "+
-			"Use --encoding to name the file's encoding, such as %s",
-			r.options.Time, words.Line(words.List(r.choices(widest), 20)), jsonlines.UsualEncodings)
 	case proposed == "" && widest != nil && r.timeColumns(numberedIndex) != nil:
 		return fmt.Errorf("none of the first %d lines has a time in %s", mostTitles, r.options.Time)
 	case proposed != "" && found.names != nil && r.options.Time != "":
 		return fmt.Errorf("the header has no column %s for the event time; use `--time %s`, or choose one of %s",
-			r.options.Time, proposed, words.Line(words.List(r.choices(found.names), 20)))
+			r.options.Time, proposed, words.Line(words.List(choices(found.names), 20)))
 	case proposed != "" && found.names != nil:
 		return fmt.Errorf("the column of the event time is not known; use `--time %s`", proposed)
 	case proposed != "" && widest == nil && (r.options.Certain || !strings.Contains(seen, "{")):
@@ -161,7 +155,7 @@ func (r *Reader) noHeader(widest, lines []string, seen string) error {
 			"or use `--time %s` and call the columns column_1, column_2 and so on in the spec", proposed)
 	case widest != nil && r.options.Time != "":
 		return fmt.Errorf("the header has no column %s for the event time; use --time to choose one of %s",
-			r.options.Time, words.Line(words.List(r.choices(widest), 20)))
+			r.options.Time, words.Line(words.List(choices(widest), 20)))
 	case r.options.Certain && quotedLine.MatchString(seen):
 		return errors.New("the first line is quoted as a whole, so the table has only one column. " +
 			"Split the text into columns in the spreadsheet, and save the file again")
@@ -173,9 +167,9 @@ func (r *Reader) noHeader(widest, lines []string, seen string) error {
 }
 
 // choices returns the names by which the columns of a header can be chosen.
-func (r *Reader) choices(header []string) (names []string) {
+func choices(header []string) (names []string) {
 	for i, name := range withNumbers(withoutPadding(header)) {
-		names = append(names, cmp.Or(inOneLine(r.decoded(name)), numberedName(i)))
+		names = append(names, cmp.Or(inOneLine(name), numberedName(i)))
 	}
 	return names
 }
@@ -234,8 +228,8 @@ func indexOf(names []string, field string) int {
 	if i := slices.Index(names, field); i >= 0 {
 		return i
 	}
-	wanted := essence(field)
-	return slices.IndexFunc(names, func(name string) bool { return essence(name) == wanted })
+	wanted := words.Essence(field)
+	return slices.IndexFunc(names, func(name string) bool { return words.Essence(name) == wanted })
 }
 
 // fieldOf returns the needed field that a column stands for, or "". A field with a column of its exact name takes no other.
@@ -244,7 +238,7 @@ func (r *Reader) fieldOf(name string, all []string) string {
 		return name
 	}
 	for _, field := range slices.Sorted(maps.Keys(r.options.Named)) {
-		if essence(field) == essence(name) && essence(name) != "" && !slices.Contains(all, field) {
+		if words.Essence(field) == words.Essence(name) && words.Essence(name) != "" && !slices.Contains(all, field) {
 			return field
 		}
 	}
@@ -269,13 +263,13 @@ func (r *Reader) nameColumns() error {
 		numbered = slices.Concat(r.header[:2], withNumbers(r.header[2:]))
 	}
 	for i, written := range r.header {
-		name := inOneLine(r.decoded(numbered[i]))
+		name := inOneLine(numbered[i])
 		if field := r.fieldOf(written, r.header); field != "" && numbered[i] != written {
 			return fmt.Errorf("the header has the column %s twice; write %[1]s_1 or %[1]s_2 in the spec, or rename one of them",
 				words.Line(field))
 		}
 		c := r.newColumn(i, name)
-		r.indexes[essence(written)] = i
+		r.indexes[words.Essence(written)] = i
 		if slices.Contains(r.time, i) {
 			r.least = i + 1
 			if c.use == Unnamed {
@@ -322,6 +316,3 @@ func (r *Reader) newColumn(i int, name string) column {
 	c.quoted, c.counts = quoted(c.name), c.use != Unnamed || r.options.Others
 	return c
 }
-
-// essence is words.Essence for a name that need not be UTF-8.
-func essence(name string) string { return words.Essence(inUTF8(name)) }

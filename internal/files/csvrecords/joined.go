@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 // This file recognizes the further headers in a file that was made by joining several tables.
@@ -54,7 +56,7 @@ func (r *Reader) watchHeaders(row row) error {
 			continue
 		}
 		names++
-		if i, ok := r.indexes[essence(c.text)]; ok {
+		if i, ok := r.indexes[words.Essence(c.text)]; ok {
 			known++
 			moved = moved || i != at
 			namesTime = namesTime || len(r.time) > 0 && i == r.time[0]

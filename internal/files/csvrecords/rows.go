@@ -7,6 +7,8 @@ import (
 	"io"
 	"strings"
 	"unicode"
+
+	"github.com/aggrun/aggrun/internal/files/textfile"
 )
 
 // This file splits a text into rows and cells, by RFC 4180. encoding/csv does not tell NULL from "NULL",
@@ -106,6 +108,9 @@ func (r *rows) next() row {
 			found.err = errQuote
 		}
 	}
+	if bad := textfile.Check([]byte(text), found.line); bad != nil {
+		found.err = bad
+	}
 	found.cells = cells
 	found.bytes = len(text)
 	found.ended = strings.HasSuffix(text, "\n")
@@ -167,5 +172,5 @@ func unquote(text string) (inside, rest string, open bool) {
 	}
 }
 
-// isSpace also takes the padding of fixed-width exports, and the byte order mark of a file that was appended to another one.
-func isSpace(r rune) bool { return unicode.IsSpace(r) || r == 0 || r == '\ufeff' }
+// isSpace also takes the byte order mark of a file that was appended to another one.
+func isSpace(r rune) bool { return unicode.IsSpace(r) || r == '\ufeff' }

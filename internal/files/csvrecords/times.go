@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/aggrun/aggrun/internal/report/words"
 )
 
 // This file finds the columns of the event time. The time Datum+Zeit joins a date such as 31.01.2026 and a time of day
@@ -93,8 +95,8 @@ func (r *Reader) flagValue(header []string, columns ...int) string {
 	var names []string
 	for _, i := range columns {
 		name := numberedName(i)
-		if i < len(header) && essence(header[i]) != "" {
-			name = strings.Join(strings.FieldsFunc(r.decoded(header[i]), isPunctuation), "_")
+		if i < len(header) && words.Essence(header[i]) != "" {
+			name = strings.Join(strings.FieldsFunc(header[i], isPunctuation), "_")
 		}
 		names = append(names, name)
 	}

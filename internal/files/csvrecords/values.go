@@ -7,7 +7,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/width"
 )
 
@@ -27,7 +26,7 @@ var (
 
 // valueOf returns a cell as JSON, or "" if it has no value.
 func (r *Reader) valueOf(c *column, from cell, line int) (string, error) {
-	text := r.unescaped(withoutFormula(strings.TrimFunc(r.decoded(from.text), isSpace)))
+	text := r.unescaped(withoutFormula(strings.TrimFunc(from.text, isSpace)))
 	c.noteRounding(text)
 	if c.use == Time {
 		c.noteTime(text)
@@ -94,23 +93,6 @@ func label(text string) string {
 		return text
 	}
 	return quoted(text)
-}
-
-// decoded returns a text in UTF-8. Spreadsheets on Windows save CSV in the code page of their language.
-func (r *Reader) decoded(text string) string {
-	decoded := inUTF8(text)
-	if r.recoded == "" && decoded != text {
-		r.recoded = decoded
-	}
-	return decoded
-}
-
-func inUTF8(text string) string {
-	if utf8.ValidString(text) {
-		return text
-	}
-	text, _ = charmap.Windows1252.NewDecoder().String(text) // it takes every byte
-	return text
 }
 
 // unescaped removes the apostrophe with which aggrun tail keeps spreadsheets from taking a text for a formula.

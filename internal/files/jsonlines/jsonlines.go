@@ -1,7 +1,7 @@
 // Package jsonlines reads a file of JSON values, one value at a time and in constant memory, for `aggrun eval` and
 // `aggrun test`. A Reader accepts the layouts in which people save such files: one value per line, a single array of
-// values, or objects and arrays that are indented over several lines. The file may be in UTF-8 or UTF-16, and may have
-// byte order marks, blank lines and any kind of line ending.
+// values, or objects and arrays that are indented over several lines. It reads the text that package textfile has
+// decoded, which may have blank lines, and the byte order marks of files that were appended to it.
 //
 // The reader only finds where each value begins and ends, and does not validate it. So it can also read lines that are
 // not JSON, such as InfluxDB line protocol.
@@ -18,27 +18,26 @@ import (
 // MaxValue bounds a value, in bytes. A Kafka topic takes 1 MiB by default.
 const MaxValue = 16 << 20
 
+const (
+	mark       = "\ufeff"
+	bufferSize = 256 << 10
+)
+
 // Reader reads values.
 type Reader struct {
-	source io.Reader
-	in     *bufio.Reader // nil until the first value is asked for
-	line   int           // of the next byte
-	began  bool          // a value was read
-	array  int           // the line in which the array began whose items are read; 0: none
-	held   []byte        // a value that is not in one piece in the buffer
+	in    *bufio.Reader
+	line  int    // of the next byte
+	began bool   // a value was read
+	array int    // the line in which the array began whose items are read; 0: none
+	held  []byte // a value that is not in one piece in the buffer
 }
 
 // NewReader returns a reader. It reads only when it has no whole value, so r may be a pipe.
-func NewReader(r io.Reader) *Reader { return &Reader{source: r, line: 1} }
+func NewReader(r io.Reader) *Reader { return &Reader{in: bufio.NewReaderSize(r, bufferSize), line: 1} }
 
 // Next returns the next value, which is valid until the next call, and the line in which it begins.
 // The error is io.EOF after the last one.
 func (r *Reader) Next() (value []byte, line int, err error) {
-	if r.in == nil {
-		if r.in, err = InUTF8(r.source); err != nil {
-			return nil, 1, err
-		}
-	}
 	for len(value) == 0 && err == nil {
 		if r.array > 0 {
 			value, line, err = r.item()
@@ -52,11 +51,6 @@ func (r *Reader) Next() (value []byte, line int, err error) {
 // NextLine is Next for a file of plain text. It returns the next line that is not blank, with its spaces but without its
 // line break, and gives no meaning to brackets.
 func (r *Reader) NextLine() (text []byte, line int, err error) {
-	if r.in == nil {
-		if r.in, err = InUTF8(r.source); err != nil {
-			return nil, 1, err
-		}
-	}
 	for len(trim(text)) == 0 && err == nil {
 		line = r.line
 		r.held = r.held[:0]

@@ -11,7 +11,7 @@ import (
 	"github.com/aggrun/aggrun/internal/files/lookup"
 )
 
-// otherFormats are the files that people mistake for a table, by their first bytes. Package jsonlines recognizes
+// otherFormats are the files that people mistake for a table, by their first bytes. Package textfile recognizes
 // compressed files and newer workbooks.
 var otherFormats = []struct{ begins, message string }{
 	{"\xd0\xcf\x11\xe0", "the file is an Excel workbook; save the sheet as CSV"},

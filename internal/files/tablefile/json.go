@@ -7,11 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"unicode/utf8"
 
 	"github.com/aggrun/aggrun/internal/files/csvrecords"
 	"github.com/aggrun/aggrun/internal/files/jsonlines"
 	"github.com/aggrun/aggrun/internal/files/lookup"
+	"github.com/aggrun/aggrun/internal/files/textfile"
 	"github.com/aggrun/aggrun/internal/nonfinite"
 	"github.com/aggrun/aggrun/internal/report/words"
 )
@@ -33,8 +33,6 @@ func newJSONTable() *jsonTable { return &jsonTable{columns: map[string]int{}} }
 
 func (t *jsonTable) table(path string) *lookup.Table { return t.builder.Table(path, &t.notation) }
 
-var errNotUTF8 = errors.New("the row is not valid UTF-8. Save the file as UTF-8, or set the encoding of the lookup")
-
 // parseJSON reads rows one at a time, unless the file may be a single object, which has to be in memory as a whole.
 func parseJSON(in *bufio.Reader, path string, o Options) (*Reading, error) {
 	head, _ := in.Peek(in.Size()) // the next read returns the error
@@ -46,6 +44,9 @@ func parseJSON(in *bufio.Reader, path string, o Options) (*Reading, error) {
 	text, err := io.ReadAll(in)
 	if err != nil {
 		return nil, err
+	}
+	if bad := textfile.Check(text, 1); bad != nil {
+		return nil, bad
 	}
 	text = nonfinite.StrictTable(text)
 	if json.Valid(text) {
@@ -69,6 +70,9 @@ func parseRows(in io.Reader, path string) (*lookup.Table, error) {
 		if err != nil {
 			return nil, LineError{line, err}
 		}
+		if bad := textfile.Check(value, line); bad != nil {
+			return nil, bad
+		}
 		value = nonfinite.StrictTable(value)
 		if !json.Valid(value) {
 			return nil, syntaxError(line, value)
@@ -90,10 +94,7 @@ func syntaxError(line int, value []byte) LineError {
 
 // addRow adds a value, which must be valid JSON.
 func (t *jsonTable) addRow(line int, value []byte) error {
-	switch {
-	case !utf8.Valid(value):
-		return errNotUTF8
-	case value[0] != '{':
+	if value[0] != '{' {
 		return errors.New("the row is not a JSON object. Write each row as an object with a member for each column")
 	}
 	clear(t.cells)

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"unicode/utf8"
 
 	"github.com/aggrun/aggrun/internal/files/jsonlines"
 	"github.com/aggrun/aggrun/internal/files/lookup"
@@ -50,9 +49,6 @@ func (m member) isEmptyArray() bool { return m.isArray() && bytes.TrimSpace(m.va
 
 // parseObject reads a text that is one valid JSON object.
 func parseObject(text []byte, path string, o Options) (*Reading, error) {
-	if err := checkUTF8(text); err != nil {
-		return nil, err
-	}
 	object := member{value: bytes.TrimSpace(text), line: lineAt(text, bytes.IndexByte(text, '{'))}
 	entries := object.members()
 	found := findRows(object, entries, o)
@@ -154,18 +150,6 @@ func (m member) givesAny(columns []string) bool {
 
 // lineAt returns the line of a text that has the byte with the index i.
 func lineAt(text []byte, i int) int { return 1 + bytes.Count(text[:i], []byte("\n")) }
-
-// checkUTF8 returns an error that points to the first line of a text that is not valid UTF-8, if there is one.
-func checkUTF8(text []byte) error {
-	for i := 0; i < len(text); {
-		r, size := utf8.DecodeRune(text[i:])
-		if r == utf8.RuneError && size == 1 {
-			return LineError{lineAt(text, i), errNotUTF8}
-		}
-		i += size
-	}
-	return nil
-}
 
 // hasAny reports whether a value, read as a row, has one of some columns.
 func (m member) hasAny(columns []string) bool {

@@ -1,6 +1,7 @@
 package tablefile
 
 import (
+	"encoding/binary"
 	"fmt"
 	"strings"
 	"testing"
@@ -56,7 +57,7 @@ func TestObjects(t *testing.T) {
 	f("t.json", `{"a": [{"n": 1}, {"n": 2}], "b": [], "c": [{"n": 3}]}`, "n,id 1:1,a 1:2,a 1:3,c")
 	f("t.json", `{"a": {"plan": "x"}, "b": {"plan": "y"}}`, "plan,id 1:x,a 1:y,b", "plan")
 	f("t.json", "{\"data\": [{\"id\": 1},\n5]}", "error: line 2: the row is not a JSON object")
-	f("t.json", "{\"a\": 1,\n\"b\": \"K\xf6ln\"}", "error: line 2: the row is not valid UTF-8")
+	f("t.json", "{\"a\": 1,\n\"b\": \"K\xf6ln\"}", "error: line 2: the file is not valid UTF-8")
 	f("t.json", "{\n\"id\": 1\n}\n{\n\"id\": 2\n}\n", "id 1:1 4:2")
 
 	f("t.yaml", "# Cities\nNO: Oslo\n007: 1.10\nc:\n", "value,id 2:Oslo,NO 3:1.10,007 4:,c")
@@ -127,15 +128,33 @@ func TestEncodings(t *testing.T) {
 	const polish = "id\n\xa3\xf3d\x9f\n"
 	f("windows-1250", polish, "Łódź", "")
 	f("CP1250", `{"id": "`+"\xa3\xf3d\x9f"+`"}`, "Łódź", "")
-	f("", polish, "£ódŸ", `gives "£ódŸ"`)
 	f("latin1", polish, "£ódŸ", "")
 	f("", "id\nŁódź\n", "Łódź", "")
 	f("utf-8", "id\nŁódź\n", "Łódź", "")
 	f("windows-1250", "id\nLodz\n", "Lodz", "")
 	f("windows-1250", "\ufeffid\nŁódź\n", "Łódź", "")
 	f("windows-1252", "id\nKöln\n"+strings.Repeat("öö\n", 5000), "KÃ¶ln", "seems to be in UTF-8")
-	f("utf-8", polish, "\ufffd\ufffdd\ufffd", "not valid in utf-8")
+	f("utf-16le", inUTF16("id\nŁódź\n", binary.LittleEndian), "Łódź", "")
 	f("shift_jis", "id|x\n\x83\x7c|1\n", "ポ", "") // The second byte of the character is a separator in ASCII.
+
+	for _, encoding := range []string{"", "utf-8", "shift_jis"} {
+		_, err := parse(strings.NewReader(polish), "t.csv", Options{Needed: []string{"id"}, Encoding: encoding})
+		if text := fmt.Sprint(err); !strings.HasPrefix(text, "line 2: ") || !strings.Contains(text, "set the encoding") {
+			t.Errorf("Windows-1250 read as %q gives %v", encoding, err)
+		}
+	}
+}
+
+// Release 0.9.0 read this file as Windows-1252 without being told. Naming the encoding must not look like an edit.
+func TestDigestOfATableInWindows1252(t *testing.T) {
+	const text = "id;Geb\xfchr;note\r\nK\xf6ln\xa0;1\xa0234,50 \x80;\"\x84a\x93\"\r\nZ\xfcrich;0,25 \x80;\r\n"
+	table, err := parse(strings.NewReader(text), "t.csv", Options{Needed: []string{"id"}, Encoding: "windows-1252"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := table.Digest().String(); got != "43207185c52adcdf84c049fec02d008d" {
+		t.Errorf("the digest is %s", got)
+	}
 }
 
 func TestAmounts(t *testing.T) {
@@ -183,10 +202,10 @@ func TestAmounts(t *testing.T) {
 // are read either, or an upgrade would look like an edit.
 func TestDigestsOfTablesWithUnits(t *testing.T) {
 	for text, want := range map[string]string{
-		"id,x,y\na,1.234,\"0,5 zł\"\n":    "f7a5da2c450a35bcc435a84fcd18b0ac",
-		"id;x;y\na;1,234 zł;1.5%\n":       "cc828d589600c67253ecea3d300c0cd0",
-		"id,x\nKo\u0308ln,$1.990\nK\xf6,": "22478eae3da9af377b0819c531cd6fb0",
-		`{"id": "a", "x": "19%"}`:         "247ef0ef27cc167a3c4ad2559e821027",
+		"id,x,y\na,1.234,\"0,5 zł\"\n": "f7a5da2c450a35bcc435a84fcd18b0ac",
+		"id;x;y\na;1,234 zł;1.5%\n":    "cc828d589600c67253ecea3d300c0cd0",
+		"id,x\nKo\u0308ln,$1.990\nKö,": "22478eae3da9af377b0819c531cd6fb0",
+		`{"id": "a", "x": "19%"}`:      "247ef0ef27cc167a3c4ad2559e821027",
 	} {
 		if got := mustParse(t, text).Digest().String(); got != want {
 			t.Errorf("%q has the digest %s", text, got)

@@ -14,8 +14,8 @@ import (
 	"sync"
 
 	"github.com/aggrun/aggrun/internal/files/csvrecords"
-	"github.com/aggrun/aggrun/internal/files/jsonlines"
 	"github.com/aggrun/aggrun/internal/files/lookup"
+	"github.com/aggrun/aggrun/internal/files/textfile"
 	"github.com/aggrun/aggrun/internal/report/words"
 )
 
@@ -38,13 +38,15 @@ type LineError struct {
 
 func (e LineError) Error() string { return fmt.Sprintf("line %d: %v", e.Line, e.Err) }
 
+func (e LineError) Unwrap() error { return e.Err }
+
 // Options say what one lookup knows about a file.
 type Options struct {
 	// Needed names columns by which to recognize the header of a CSV file, or a JSON object that is a row.
 	Needed []string
 	// Read names columns whose values the pipeline uses. They show at which level of a JSON object the rows are.
 	Read []string
-	// Encoding is "" or a name that jsonlines.CheckEncoding accepts.
+	// Encoding is "" or a name that textfile.CheckEncoding accepts.
 	Encoding string
 }
 
@@ -115,16 +117,19 @@ func readUnchanged(f file, path string, o Options) (*Reading, error) {
 }
 
 func parse(r io.Reader, path string, o Options) (*Reading, error) {
-	decoder := jsonlines.NewDecoder(o.Encoding)
-	in, err := decoder.Open(r)
+	text, err := textfile.Open(r, o.Encoding)
 	if err != nil {
 		return nil, err
 	}
-	found, err := parseUTF8(in, path, o)
+	found, err := parseUTF8(text.Reader, path, o)
+	if bad, ok := errors.AsType[*textfile.Error](err); ok {
+		return nil, LineError{bad.Line, fmt.Errorf("%w, or set the encoding of the lookup to that of the file, such as %s",
+			bad, textfile.UsualEncodings)}
+	}
 	if err != nil {
 		return nil, err
 	}
-	if line, doubt := decoder.Doubt(); doubt != "" {
+	if line, doubt := text.Doubt(); doubt != "" {
 		found.Table = found.WithEncodingDoubt(&lookup.Doubt{Line: line, Msg: "The file " + doubt + ". Correct the encoding of the lookup"})
 	}
 	return found, nil
@@ -167,7 +172,7 @@ func tableOfCells(cells *csvrecords.Cells, path string, needed []string) (*looku
 		return nil, LineError{line, err}
 	}
 	if !namesAny(names, needed) {
-		return lookup.Of(path, names).WithEncodingDoubt(guessedEncoding(cells)), nil
+		return lookup.Of(path, names), nil
 	}
 	var b lookup.Builder
 	for _, name := range names {
@@ -176,8 +181,7 @@ func tableOfCells(cells *csvrecords.Cells, path string, needed []string) (*looku
 	for {
 		texts, line, err := cells.Next()
 		if errors.Is(err, io.EOF) {
-			table := b.Table(path, cells.Notation()).WithEncodingDoubt(guessedEncoding(cells))
-			return table.WithShortRows(cells.ShortRows()), nil
+			return b.Table(path, cells.Notation()).WithShortRows(cells.ShortRows()), nil
 		}
 		if err == nil {
 			err = checkSize(b.Len()+1, len(names))
@@ -191,17 +195,6 @@ func tableOfCells(cells *csvrecords.Cells, path string, needed []string) (*looku
 
 func namesAny(header, needed []string) bool {
 	return slices.ContainsFunc(needed, func(name string) bool { return lookup.MayName(header, name) })
-}
-
-// guessedEncoding returns a doubt if a cell was not in UTF-8, and otherwise nil.
-func guessedEncoding(cells *csvrecords.Cells) *lookup.Doubt {
-	text, line := cells.Recoded()
-	if text == "" {
-		return nil
-	}
-	return &lookup.Doubt{Line: line, Msg: fmt.Sprintf("The file is not valid UTF-8, so it was read as Windows-1252, which "+
-		"gives %.40q. Set the encoding of the lookup to windows-1252 if that is right, and otherwise to the file's "+
-		"encoding, such as %s", text, jsonlines.UsualEncodings)}
 }
 
 func checkSize(rows, columns int) error {

@@ -57,7 +57,6 @@ func TestWaysToSaveATable(t *testing.T) {
 	for name, text := range map[string]string{
 		"plain":                 plain,
 		"Excel, CSV UTF-8":      "\ufeff" + with("\n", "\r\n"),
-		"Excel, Windows-1252":   with("ö", "\xf6", "\n", "\r\n"),
 		"Excel, Unicode text":   inUTF16("\ufeff"+with(",", "\t", "\n", "\r\n"), binary.LittleEndian),
 		"Excel, German":         with(",", ";", "0.25", "0,25 €", "1234.5", "1.234,50 €", "2026-01-31", "31.01.2026", "2026-02-01", "01.02.2026"),
 		"Excel, American":       with("0.25", "$0.25 ", "1234.5", `"$1,234.50 "`, "2026-01-31", "1/31/2026", "2026-02-01", "2/1/2026"),
@@ -170,7 +169,16 @@ func TestBrokenTables(t *testing.T) {
 	f("/* prices,\n in euros */ {\n  \"a\": 1\n}", "line 1: the file is not valid JSON")
 	f("\n# prices\r\n# in euros\r\n{\"id\":1}\r\n{\"id\":2}", "line 2: the file is not valid JSON")
 	f("{\"id\":1}\n5", "line 2: the row is not a JSON object")
-	f("{\"id\":\"K\xf6ln\"}", "line 1: the row is not valid UTF-8")
+	f("{\"id\":\"K\xf6ln\"}", "line 1: the file is not valid UTF-8")
+	f("[\n{\"id\":1,\n\"x\":\"K\xf6ln\"}]", "line 3: the file is not valid UTF-8")
+	f("id,x\na,K\xf6ln", "line 2: the file is not valid UTF-8. Save the file as UTF-8, or set the encoding of the lookup")
+	f("Z\xe4hler\nid,x\na,1", "line 1: the file is not valid UTF-8")
+	f("id,x\n"+strings.Repeat("ö,1\n", 100_000)+"a,\"b\nK\xf6ln\"", "line 100003: the file is not valid UTF-8")
+	f("id,x\ra,1\rb,\xf6\r", "line 3: the file is not valid UTF-8")
+	f("id,x\na,1\x00\x00\n", "line 2: the file has a NUL byte")
+	f(inUTF16("id,x\na,1\n", binary.LittleEndian), "line 1: the file has a NUL byte")
+	f(inUTF16(`{"id":1}`, binary.BigEndian), "line 1: the file has a NUL byte")
+	f(inUTF16("\ufeffid,x\na,1", binary.LittleEndian)+"2", "line 2: the file has bytes that are not valid")
 	f(`{"id":1,"id":2}`, "line 1: the row has the member id twice")
 	f("PK\x03\x04\x14", "save the sheet as CSV")
 	f("\xd0\xcf\x11\xe0\xa1", "save the sheet as CSV")

@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/aggrun/aggrun/internal/files/textfile"
 )
 
 // This file reads YAML by writing it as JSON with each value on the same line, so that both formats have the same shapes
@@ -36,8 +38,8 @@ func parseYAML(in io.Reader, path string, o Options) (*Reading, error) {
 	if len(text) > maxYAMLBytes {
 		return nil, fmt.Errorf("the file is larger than %d MiB, which is the limit for YAML. Save it as JSON or CSV", maxYAMLBytes>>20)
 	}
-	if err := checkUTF8(text); err != nil {
-		return nil, err
+	if bad := textfile.Check(text, 1); bad != nil {
+		return nil, bad
 	}
 	root, err := rootOf(text)
 	if err != nil {

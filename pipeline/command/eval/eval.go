@@ -18,6 +18,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/files/csvrecords"
 	"github.com/aggrun/aggrun/internal/files/jsonlines"
+	"github.com/aggrun/aggrun/internal/files/textfile"
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
@@ -45,7 +46,7 @@ type run struct {
 
 	table      *csvrecords.Reader // nil: the input is none
 	arrays     []string           // the columns of the table that the specs list as arrays
-	decoder    *jsonlines.Decoder
+	text       *textfile.Text
 	lineValues *jsonlines.Reader
 
 	records []kgo.Record  // memory for a batch

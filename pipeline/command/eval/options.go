@@ -21,7 +21,7 @@ type Options struct {
 	Decimal string          // of a table: one of csvrecords.Decimals; "": as its values show
 	Dates   string          // of a table: one of csvrecords.DateOrders; "": as its values show
 
-	Encoding string // of the input: a name that jsonlines.CheckEncoding accepts; "": UTF-8 or UTF-16
+	Encoding string // of the input: a name that textfile.CheckEncoding accepts, or ""
 
 	Timestamp time.Time // the Kafka timestamp of every record; zero: they have none
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/files/jsonlines"
+	"github.com/aggrun/aggrun/internal/files/textfile"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/windows/spans"
 	"github.com/aggrun/aggrun/pipeline/startup/localrun"
@@ -64,9 +65,13 @@ func (r *run) readSpans() error {
 }
 
 func (r *run) spanRecords(from spec.Source) (records []*kgo.Record, lines []int, _ error) {
+	text, err := textfile.Open(r.Spans, "")
+	if err != nil {
+		return nil, nil, spec.Errors{r.spanError(1, err.Error())}
+	}
 	p, _ := producer.New(r.rig.Registry, "") // only a folder can be wrong
 	writer, err := p.Topic(from.Topics[0], from)
-	for values := jsonlines.NewReader(r.Spans); err == nil; {
+	for values := jsonlines.NewReader(text.Reader); err == nil; {
 		var value []byte
 		var line int
 		if value, line, err = nextValue(values, from); errors.Is(err, io.EOF) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/files/csvrecords"
 	"github.com/aggrun/aggrun/internal/files/jsonlines"
+	"github.com/aggrun/aggrun/internal/files/textfile"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
@@ -30,22 +31,17 @@ func (r *run) open(plans []*planner.Plan) error {
 	if r.Waits {
 		in = &pipe{ctx: r.ctx, from: in, pause: r.pause}
 	}
-	r.decoder = jsonlines.NewDecoder(r.Encoding)
-	if r.Encoding != "" {
-		decoded, err := r.decoder.Open(in)
-		if err != nil {
-			return r.inputError(0, err)
-		}
-		in = decoded
+	text, err := textfile.Open(in, r.Encoding)
+	if err != nil {
+		return r.inputError(0, err)
 	}
+	r.text = text
+	in = text.Reader
 	source, _ := plans[0].SourceOf(r.Topic)
 	r.pipeline = plans[0].Spec
 	r.source = r.pipeline.Sources[source]
 	if r.source.Format.Series() == nil && r.source.Format != spec.FormatText {
-		text, err := jsonlines.InUTF8(in)
-		if err == nil {
-			r.table, in, err = csvrecords.Open(text, r.tableOptions(plans))
-		}
+		r.table, in, err = csvrecords.Open(text.Reader, r.tableOptions(plans))
 		if err != nil {
 			return r.inputError(0, err)
 		}
@@ -89,6 +85,9 @@ func (r *run) inputError(line int, err error) error {
 	}
 	if errors.Is(err, io.EOF) {
 		return errNoRecords
+	}
+	if bad, ok := errors.AsType[*textfile.Error](err); ok {
+		return r.errorAt(bad.Line, "%v, or set --encoding to that of the file, such as %s", bad, textfile.UsualEncodings)
 	}
 	return r.errorAt(max(line, 1), "%v", err)
 }
@@ -177,7 +176,7 @@ func (r *run) completeSample(rows [][]byte) {
 
 // noteTable says what the reader of a table has left out, and whether the input seems to be in another encoding.
 func (r *run) noteTable() {
-	if line, doubt := r.decoder.Doubt(); doubt != "" {
+	if line, doubt := r.text.Doubt(); doubt != "" {
 		r.Note(spec.Error{Msg: fmt.Sprintf("%s:%d: warning: the input %s. Correct --encoding", r.Name, line, doubt)})
 	}
 	if r.table == nil {

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	"github.com/aggrun/aggrun/internal/files/jsonlines"
+	"github.com/aggrun/aggrun/internal/files/textfile"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -52,13 +53,23 @@ func (p *parser) file(named place, path, ifMissing string, each func(place)) {
 		return
 	}
 	defer f.Close()
-	for lines := jsonlines.NewReader(f); ; {
+	decoded, err := textfile.Open(f, "")
+	if err != nil {
+		p.errs = append(p.errs, named.errorf("cannot read %s: %v", path, err))
+		return
+	}
+	for lines := jsonlines.NewReader(decoded.Reader); ; {
 		text, line, err := lines.Next()
 		at := place{Data: spec.Data{Pos: spec.Position{File: path, Line: line, Column: 1}}}
 		if err != nil {
 			if !errors.Is(err, io.EOF) {
 				p.errs = append(p.errs, at.errorf("%v", err))
 			}
+			return
+		}
+		if bad := textfile.Check(text, line); bad != nil {
+			at.Pos.Line = bad.Line
+			p.errs = append(p.errs, at.errorf("%v", bad))
 			return
 		}
 		var compact bytes.Buffer

@@ -15,7 +15,8 @@ func TestTablesThatMayBeMisread(t *testing.T) {
 		}
 		f("plain.csv", "id,rate,note\na,1,b\n")
 		f("short.csv", "id,rate,note\na,1,b\nb,2\nc,3\n", finding.TableShortRows)
-		f("encoding.csv", "id,rate,note\na,1,K\xf6ln\n", finding.TableEncoding)
+		resaved := "lookup: {s: {file: " + s.file("encoding.csv", "id,rate,note\na,1,Köln\n") + ", key: id, encoding: windows-1252}}"
+		judge("encoding.csv", reading("t", resaved)+", aggregates: {n: sum(s.rate)}", finding.TableEncoding)
 		f("numbers.csv", "id,rate\na,$1.990\n", finding.TableNumbers)
 		f("sections.json", `{"models": {"a": {"rate": 2}}, "default": {"rate": 1}}`, finding.TableSections)
 	})

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/aggrun/aggrun/internal/files/textfile"
 	"github.com/aggrun/aggrun/internal/nonfinite"
 	"github.com/aggrun/aggrun/pipeline/format"
 )
@@ -46,6 +47,9 @@ func (f *File) read() error {
 	default:
 		f.Writers, err = f.Format.Writers(format.Writing{Schema: text, Registered: true, Import: f.readImport})
 	}
+	if bad := textfile.Check(text, 1); err != nil && bad != nil {
+		err = fmt.Errorf("%w; line %d: %w", err, bad.Line, bad)
+	}
 	if f.isRead = true; err != nil {
 		f.err = fmt.Errorf("%s: %w", f.Path, err)
 	}
@@ -63,7 +67,7 @@ func (f *File) readImport(name string) (string, error) {
 
 func readText(path string) ([]byte, error) {
 	text, err := os.ReadFile(path)
-	return bytes.TrimPrefix(text, format.ByteOrderMark), err
+	return textfile.Decode(text), err
 }
 
 func examplesIn(text []byte) (values [][]byte, err error) {

@@ -13,6 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/aggrun/aggrun/internal/files/textfile"
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/spec"
@@ -48,6 +49,10 @@ func (d *document) parse(r io.Reader) (value, error) {
 	if len(data) > maxFile {
 		return value{}, fmt.Errorf("%s is larger than %d MiB: split it into several files", d.name, maxFile>>20)
 	}
+	data = textfile.Decode(data)
+	if bad := textfile.Check(data, 1); bad != nil {
+		return value{}, fmt.Errorf("%s:%d: %w", d.name, bad.Line, bad)
+	}
 	top := value{doc: d, at: &yaml.Node{}}
 	for documents := yaml.NewDecoder(bytes.NewReader(data)); ; {
 		var n yaml.Node
@@ -74,8 +79,6 @@ func yamlProblem(err error) string {
 // yamlAdvice names the causes that the parser's messages do not.
 func yamlAdvice(data []byte) string {
 	switch {
-	case bytes.IndexByte(data, 0) >= 0:
-		return "; save it in UTF-8"
 	case bytes.Contains(data, []byte("\n\t")):
 		return "; indent it with spaces instead of tabs"
 	case bytes.Contains(data, []byte("\u00a0")):

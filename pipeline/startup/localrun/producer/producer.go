@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aggrun/aggrun/internal/files/textfile"
 	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/pipeline/format/formats"
 	"github.com/aggrun/aggrun/pipeline/startup/localrun"
@@ -32,6 +33,11 @@ type Topic struct {
 
 // Value appends the value that has the data, as the first type of record that it fits.
 func (t *Topic) Value(dst, data []byte) ([]byte, error) {
+	if len(t.Schemas) > 0 { // Parsing the JSON would replace bad bytes without an error. Other formats pass them on.
+		if bad := textfile.Check(data, 1); bad != nil {
+			return nil, bad
+		}
+	}
 	var reasons []string
 	for i := range t.writers {
 		out, err := t.writers[i].Append(append(dst, t.headers[i]...), data)

@@ -1,0 +1,102 @@
+package textfile
+
+import (
+	"bytes"
+	"slices"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/htmlindex"
+	"golang.org/x/text/encoding/simplifiedchinese"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+// This file keeps the decoders of x/text from hiding a mistake, and watches for signs that the user's encoding is wrong.
+
+var (
+	// replacement is what the library writes, without an error, for bytes that an encoding lacks.
+	replacement = []byte("\ufffd")
+	// damage takes its place. It is as long, but is not valid UTF-8.
+	damage = []byte("\xff\xff\xff")
+)
+
+// decoder is a transform.Transformer for one file.
+type decoder struct {
+	transform.Transformer
+	name string // "" if no encoding is named, and then the other fields are not kept
+
+	lines       int  // that have been decoded completely
+	damagedLine int  // the first with bytes that the encoding lacks, or 0
+	changedLine int  // the first that decoding has changed, or 0
+	notUTF8     bool // some of the bytes so far are not valid UTF-8
+	unchecked   []byte
+}
+
+func newDecoder(name string) *decoder {
+	named, err := htmlindex.Get(name)
+	if err != nil {
+		named = encoding.Nop
+	}
+	return &decoder{Transformer: unicode.BOMOverride(named.NewDecoder()), name: name}
+}
+
+func (d *decoder) Transform(dst, src []byte, atEOF bool) (written, read int, err error) {
+	written, read, err = d.Transformer.Transform(dst, src, atEOF)
+	text, raw := dst[:written], src[:read]
+	if bytes.Contains(text, replacement) && !isSpelledOut(text, raw) {
+		copy(text, bytes.ReplaceAll(text, replacement, damage))
+	}
+	if d.name != "" {
+		d.watch(text, raw)
+	}
+	return written, read, err
+}
+
+// complete are the encodings in which a file can have the replacement character itself.
+var complete = []encoding.Encoding{
+	encoding.Nop, simplifiedchinese.GB18030,
+	unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),
+}
+
+// isSpelledOut reports whether raw, which may begin with a byte order mark, has all characters of text.
+func isSpelledOut(text, raw []byte) bool {
+	return slices.ContainsFunc(complete, func(e encoding.Encoding) bool {
+		encoded, err := e.NewEncoder().Bytes(text)
+		return err == nil && bytes.HasSuffix(raw, encoded)
+	})
+}
+
+// watch notes what Text.Doubt needs to know about a piece of the file.
+func (d *decoder) watch(text, raw []byte) {
+	lineAt := func(i int) int { return d.lines + bytes.Count(text[:i], []byte("\n")) + 1 }
+	if !bytes.HasSuffix(raw, text) {
+		if i := bytes.Index(text, damage); i >= 0 && d.damagedLine == 0 {
+			d.damagedLine = lineAt(i)
+		}
+		if i := bytes.IndexFunc(text, isBeyondASCII); i >= 0 && d.changedLine == 0 && bytes.ContainsFunc(raw, isBeyondASCII) {
+			d.changedLine = lineAt(i)
+		}
+	}
+	d.checkUTF8(raw)
+	d.lines += bytes.Count(text, []byte("\n"))
+}
+
+func isBeyondASCII(r rune) bool { return r >= utf8.RuneSelf }
+
+// checkUTF8 sets notUTF8. A character may be split between two calls, so its first bytes wait in unchecked.
+func (d *decoder) checkUTF8(raw []byte) {
+	if d.notUTF8 {
+		return
+	}
+	rest := append(d.unchecked, raw...)
+	for utf8.FullRune(rest) {
+		r, size := utf8.DecodeRune(rest)
+		if r == utf8.RuneError && size == 1 {
+			d.notUTF8 = true
+			return
+		}
+		rest = rest[size:]
+	}
+	d.unchecked = bytes.Clone(rest)
+}
