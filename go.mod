@@ -29,7 +29,7 @@ require (
 	github.com/twmb/franz-go/pkg/kfake v0.0.0-20260918054303-01f206a7e32c
 	github.com/twmb/franz-go/pkg/kmsg v1.15.3
 	github.com/twmb/franz-go/pkg/sasl/kerberos v1.1.1
-	github.com/twmb/franz-go/pkg/sr v1.8.0 // 1.9 gives the schemas of existing dev folders other ids (embedded/journal_test.go).
+	github.com/twmb/franz-go/pkg/sr v1.10.1
 	github.com/twmb/franz-go/plugin/kprom v1.5.1
 	go.opentelemetry.io/proto/slim/otlp v1.12.0
 	go.yaml.in/yaml/v3 v3.0.6

@@ -11,8 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 )
 
-// The journal has requests and no ids, so the rules by which srfake gives out ids are part of the format of a dev
-// folder. The stored records need the ids that the released versions gave, which are those of pkg/sr 1.8.
+// Journals up to 0.9.0 have requests and no ids. The stored records need the ids that those releases gave.
 func TestJournalGivesTheReleasedIDs(t *testing.T) {
 	register := func(subject, schema string) change {
 		body, err := json.Marshal(sr.Schema{Schema: schema})
@@ -46,7 +45,8 @@ func TestJournalGivesTheReleasedIDs(t *testing.T) {
 			}
 			for id, want := range map[int]string{1: `"int"`, 2: `"long"`} {
 				var got sr.Schema
-				if err := r.get(&got, "schemas", "ids", strconv.Itoa(id)); err != nil || got.Schema != want {
+				a := change{Method: http.MethodGet, Path: "/schemas/ids/" + strconv.Itoa(id)}.do(r.handler())
+				if err := json.Unmarshal(a.body.Bytes(), &got); err != nil || got.Schema != want {
 					t.Errorf("schema id %d is %s, want %s: %v", id, got.Schema, want, err)
 				}
 			}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -17,18 +18,21 @@ import (
 )
 
 // registry adds the checks of a real registry to srfake, which stores schemas and
-// answers requests.
+// answers requests. The ids and versions of schemas are our own (numbers.go).
 type registry struct {
 	mu      sync.Mutex // held during a whole change: check, store and journal
 	fake    http.Handler
 	store   *srfake.Registry
+	numbers *numbers
 	journal *journal
 }
 
 // The codes of Confluent's API.
 const (
-	codeInvalidSchema = 42201
-	codeIncompatible  = http.StatusConflict
+	codeSchemaNotFound = 40403
+	codeInvalidSchema  = 42201
+	codeInvalidVersion = 42202
+	codeIncompatible   = http.StatusConflict
 )
 
 // refusal is an error that is sent to the client.
@@ -47,20 +51,54 @@ func invalid(err error) error {
 // path it keeps nothing.
 func openRegistry(path string) (*registry, error) {
 	store := srfake.NewRegistry()
-	r := &registry{store: store, fake: store.Handler(), journal: &journal{path: path}}
-	return r, r.journal.replay(r.fake)
+	// Modes are kept apart, where they have no effect. Stored journals may have changes that follow READONLY.
+	modes := srfake.NewRegistry().Handler()
+	fake := http.NewServeMux()
+	fake.Handle("/", store.Handler())
+	fake.Handle("/mode", modes)
+	fake.Handle("/mode/", modes)
+	r := &registry{store: store, fake: fake, numbers: newNumbers(), journal: &journal{path: path}}
+	return r, r.replay()
 }
 
 func (r *registry) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /", r.fake)
+	mux.HandleFunc("GET /schemas/ids/{id}", r.byID(func(s sr.Schema) any { return s }))
+	mux.HandleFunc("GET /schemas/ids/{id}/schema", r.byID(func(s sr.Schema) any { return s.Schema }))
 	mux.Handle("POST /subjects/{subject}", r.fake)
 	mux.HandleFunc("PUT /", r.change)
 	mux.HandleFunc("DELETE /", r.change)
+	mux.HandleFunc("DELETE /subjects/{subject}/versions/{version}", r.deleteVersion)
 	mux.HandleFunc("POST /subjects/{subject}/versions", r.register)
 	mux.HandleFunc("POST /compatibility/subjects/{subject}/versions", r.check)
 	mux.HandleFunc("POST /compatibility/subjects/{subject}/versions/{version}", r.check)
 	return mux
+}
+
+// byID returns a handler that answers with a part of the schema that has an id. Unlike srfake, it still knows a schema whose
+// subject was purged, so that the records with its id can be read.
+func (r *registry) byID(part func(sr.Schema) any) http.HandlerFunc {
+	return func(w http.ResponseWriter, req *http.Request) {
+		id, _ := strconv.Atoi(req.PathValue("id")) // no schema has the id 0
+		r.mu.Lock()
+		s, found := r.numbers.schemas[id]
+		r.mu.Unlock()
+		if !found {
+			refuse(w, &refusal{http.StatusNotFound, codeSchemaNotFound, "schema not found"})
+			return
+		}
+		respond(w, http.StatusOK, part(s))
+	}
+}
+
+// deleteVersion refuses "latest", because the journal has to say which version was deleted.
+func (r *registry) deleteVersion(w http.ResponseWriter, req *http.Request) {
+	if version, err := strconv.Atoi(req.PathValue("version")); err != nil || version < 1 {
+		refuse(w, &refusal{http.StatusUnprocessableEntity, codeInvalidVersion, "the version to delete must be a positive number"})
+		return
+	}
+	r.change(w, req)
 }
 
 // change applies and records a change that needs no check: of levels and modes, and
@@ -73,18 +111,22 @@ func (r *registry) change(w http.ResponseWriter, req *http.Request) {
 		refuse(w, err)
 		return
 	}
-	r.apply(w, c)
-}
-
-func (r *registry) apply(w http.ResponseWriter, c change) {
 	a := c.do(r.fake)
 	if a.ok() {
-		if err := r.journal.append(c); err != nil {
+		if err := r.record(c); err != nil {
 			refuse(w, err)
 			return
 		}
 	}
 	a.write(w)
+}
+
+// record remembers a change that the store has accepted.
+func (r *registry) record(c change) error {
+	if err := r.numbers.note(c); err != nil {
+		return err
+	}
+	return r.journal.append(c)
 }
 
 // register stores a version of a subject. If the subject has that version already,
@@ -98,14 +140,14 @@ func (r *registry) register(w http.ResponseWriter, req *http.Request) {
 		return
 	}
 	subject := req.PathValue("subject")
-	schema, err := r.parse(c.Body)
+	schema, err := r.parse(c)
 	if err != nil {
 		refuse(w, err)
 		return
 	}
 	lookup := change{Method: http.MethodPost, Path: "/subjects/" + url.PathEscape(subject), Body: c.Body}
-	if lookup.do(r.fake).ok() {
-		c.do(r.fake).write(w)
+	if found := lookup.do(r.fake); found.ok() {
+		found.write(w)
 		return
 	}
 	if err := r.purge(subject); err != nil {
@@ -121,17 +163,49 @@ func (r *registry) register(w http.ResponseWriter, req *http.Request) {
 		refuse(w, err)
 		return
 	}
-	r.apply(w, c)
+	id, err := r.add(c)
+	if err != nil {
+		refuse(w, err)
+		return
+	}
+	respond(w, http.StatusOK, map[string]int{"id": id})
+}
+
+// add numbers, stores and records a registration.
+func (r *registry) add(c change) (id int, err error) {
+	s, err := c.schema()
+	if err != nil {
+		return 0, err
+	}
+	c.ID, c.Version = r.numbers.next(c.target().subject, s)
+	if c.Body, err = json.Marshal(s); err != nil { // without further fields of the request, which 0.9.0 would refuse
+		return 0, err
+	}
+	if err := r.seed(c, s); err != nil {
+		return 0, err
+	}
+	return c.ID, r.record(c)
+}
+
+// seed stores the schema of a registration under its numbers.
+func (r *registry) seed(c change, s sr.Schema) (err error) {
+	defer func() {
+		if reason := recover(); reason != nil { // SeedSchema has no other way to refuse a schema
+			err = invalid(fmt.Errorf("%v", reason))
+		}
+	}()
+	r.store.SeedSchema(c.target().subject, c.Version, c.ID, s)
+	return nil
 }
 
 // purge removes what is left of a soft-deleted subject. Real registries revive one that gets a new
-// version, but in srfake it would stay deleted.
+// version, but 0.9.0 could not open a journal in which that happens.
 func (r *registry) purge(subject string) error {
 	c := change{Method: http.MethodDelete, Path: "/subjects/" + url.PathEscape(subject) + "?permanent=true"}
 	if r.store.SubjectExists(subject) || !c.do(r.fake).ok() {
 		return nil
 	}
-	return r.journal.append(c)
+	return r.record(c)
 }
 
 // check answers whether a schema could be registered.
@@ -155,7 +229,7 @@ func (r *registry) reasons(req *http.Request) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	schema, err := r.parse(c.Body)
+	schema, err := r.parse(c)
 	if err != nil {
 		return nil, err
 	}
@@ -176,17 +250,17 @@ func (r *registry) reasons(req *http.Request) ([]string, error) {
 
 // parse reads the schema of a request, and the schemas that it refers to. It returns nil for
 // one that is not Avro.
-func (r *registry) parse(body json.RawMessage) (*format.Schema, error) {
-	var s sr.Schema
-	if err := json.Unmarshal(body, &s); err != nil {
-		return nil, invalid(err)
-	}
-	if s.Type != sr.TypeAvro {
-		return nil, nil // it is stored as it is
+func (r *registry) parse(c change) (*format.Schema, error) {
+	s, err := c.schema()
+	if err != nil {
+		return nil, err
 	}
 	texts, err := r.references(s, nil)
 	if err != nil {
 		return nil, err
+	}
+	if s.Type != sr.TypeAvro {
+		return nil, nil // it is stored as it is
 	}
 	parsed, err := avro.ParseSchema(s.Schema, texts...)
 	if err != nil {
@@ -213,12 +287,12 @@ func (r *registry) references(s sr.Schema, texts []string) ([]string, error) {
 	return texts, nil
 }
 
-// get sends a request to the store, and returns a refusal as an error.
+// get sends a request to the store, and returns a refusal as an error. A subject without a level of its own has the global one.
 func (r *registry) get(into any, path ...string) error {
 	for i, p := range path {
 		path[i] = url.PathEscape(p)
 	}
-	a := change{Method: http.MethodGet, Path: "/" + strings.Join(path, "/")}.do(r.fake)
+	a := change{Method: http.MethodGet, Path: "/" + strings.Join(path, "/") + "?defaultToGlobal=true"}.do(r.fake)
 	if a.ok() {
 		return json.Unmarshal(a.body.Bytes(), into)
 	}
