@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -14,9 +13,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/aggrun/aggrun/cmd/aggrun/internal/bench"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
+	"github.com/aggrun/aggrun/cmd/aggrun/internal/gctuning"
+	"github.com/aggrun/aggrun/internal/benchmark/bench"
 	"github.com/aggrun/aggrun/internal/benchmark/compression"
 	"github.com/aggrun/aggrun/pipeline/broker/embedded"
 	"github.com/aggrun/aggrun/pipeline/kafka"
@@ -28,18 +28,14 @@ func benchCommand(s streams) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "bench",
 		Short: "Measure how fast a pipeline runs on this machine",
-		Long: `Bench measures how many records per second a pipeline processes. It compares that
+		Long: `Bench measures how many records per second your pipeline processes. It compares that
 with the "floor", a consumer that only reads the topics and computes nothing.
 It creates and fills its own topics, and deletes them at the end.
 
---work selects the workloads (--work list shows them, and --work all measures all of
-them). The flags under "Load" change the records. With -f, it measures your pipeline
-on the benchmark topics. Their records have the fields time, salIndex (with --keys),
-value0, value1 and so on. With --mixed, the values are int0, long1, float2, double3,
-boolean4, string5, enum6, nullable7, nested8 (with x and n), int9 and so on.
-
---work nexmark measures seven queries of the Nexmark benchmark. Its events are always
-the same JSON, so --fields, --mixed and --format do not apply to them.
+The pipeline reads these topics instead of its own, and the flags under "Load" change
+their records. They have the fields time, salIndex (with --keys), value0, value1 and
+so on. With --mixed, the values are int0, long1, float2, double3, boolean4, string5,
+enum6, nullable7, nested8 (with x and n), int9 and so on.
 
 Each measurement runs in a separate process, and is repeated --runs times. Use at
 least a million records, or startup will take most of the time. A result is only
@@ -48,25 +44,16 @@ reported if every record was counted.
 Without --brokers, it starts an embedded broker, which competes with the pipeline
 for CPU time.`,
 		Example: `  # Get a first estimate without a Kafka cluster.
-  aggrun bench --records 1e6 --runs 3
+  aggrun bench -f mine.yaml --records 1e6 --runs 3
 
-  # Measure all workloads on a cluster, and save the results to a file.
-  aggrun bench --work all --json=bench.json --brokers localhost:9092 \
+  # Measure on a cluster, and save the results to a file.
+  aggrun bench -f mine.yaml --json=bench.json --brokers localhost:9092 \
       --source-registry http://localhost:8081 --sink-registry http://localhost:28081`,
 		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), s) },
 	}
 	o.bind(c.Flags())
-	s.completeFlag(c, "work", completeWork)
 	s.completeFlag(c, "only", o.completePipelines)
 	return c
-}
-
-func completeWork(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	names := []cobra.Completion{"list", "all", "nexmark"}
-	for _, w := range bench.Works() {
-		names = append(names, cobra.CompletionWithDesc(w.Name, w.Doc))
-	}
-	return names, cobra.ShellCompDirectiveNoFileComp
 }
 
 // benchOptions are the flags of bench.
@@ -74,7 +61,6 @@ type benchOptions struct {
 	specs
 	connection.Flags
 	logging
-	work       string
 	only       string
 	load       bench.Load
 	records    quantities
@@ -95,12 +81,8 @@ const toStdout = "-"
 
 func (o *benchOptions) bind(fs *pflag.FlagSet) {
 	o.flags = fs
-	first := bench.Works()[0]
-	o.records = quantities{first.Load.Records}
-	fs.StringVar(&o.work, "work", first.Name, "measure the workloads `NAME,...`; use list to show them, or "+
-		"all to measure them all")
-	fs.Var(&o.records, "records", "total number of records, such as 3000000 or 3e6; several numbers are measured in "+
-		"turn; with --work all, expensive workloads use fewer")
+	o.records = quantities{bench.Standard().Records}
+	fs.Var(&o.records, "records", "total number of records, such as 3000000 or 3e6; several numbers are measured in turn")
 	flags.Number(fs, &o.runs, "runs", 5, 1, 1e6, "measure `N` times")
 	flags.Number(fs, &o.warmUp, "warm-up", 1, 0, 1e6, "run `N` times before measuring")
 	fs.StringVar(&o.json, "json", "", "write the results as JSON to `FILE`; without FILE, print JSON instead of the table")
@@ -115,20 +97,19 @@ func (o *benchOptions) bind(fs *pflag.FlagSet) {
 	o.bindLog(fs, "warn")
 	o.BindAddresses(fs, spec.SourceRegistry, spec.SinkRegistry)
 	o.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
-	fs.StringVar(&o.job, benchJob, "", "the job that the bench gave to this process")
-	_ = fs.MarkHidden(benchJob) // the flag exists
+	fs.StringVar(&o.job, bench.JobFlag, "", "the job that the bench gave to this process")
+	_ = fs.MarkHidden(bench.JobFlag) // the flag exists
 }
 
-// bindLoad declares the flags that change the records of a work.
+// bindLoad declares the flags that change the records.
 func (o *benchOptions) bindLoad(fs *pflag.FlagSet) {
-	standard := bench.Works()[0].Load
+	standard := bench.Standard()
 	flags.Number(fs, &o.load.Topics, "topics", standard.Topics, 1, mostTopics, "use `N` topics")
 	flags.Number(fs, &o.load.Partitions, "partitions", standard.Partitions, 1, mostPartitions, "create `N` partitions in each topic")
 	flags.Number(fs, &o.load.Fields, "fields", standard.Fields, 1, mostFields, "`N` fields in each record, not counting time")
 	fs.BoolVar(&o.load.Mixed, "mixed", false, "use fields of several types, instead of doubles only")
 	o.written = choice{allowed: recordFormat().allowed}
-	fs.Var(&o.written, formatFlag, "format of records and results; defaults to the format of the pipeline "+
-		"given with -f, or Avro")
+	fs.Var(&o.written, formatFlag, "format of records and results; defaults to the format of the pipeline")
 	flags.Number(fs, &o.load.Rate, "rate", standard.Rate, leastRate, 1e9, "`N` records per second of event time in each topic")
 	flags.Number(fs, &o.load.Keys, "keys", 0, 0, flags.Unbounded, "give records one of `N` keys, which determines "+
 		"their partition and the field salIndex; 0 writes neither")
@@ -138,32 +119,23 @@ func (o *benchOptions) bindLoad(fs *pflag.FlagSet) {
 	fs.StringVar(&o.load.Compression, "compression", "none", "compress batches with `CODEC`: "+compression.Names)
 }
 
-// benchJob is the flag with which bench starts the processes that it measures.
-const benchJob = "job"
-
 func (o *benchOptions) run(ctx context.Context, s streams) error {
 	if o.job != "" {
 		return o.measured(ctx, s)
-	}
-	if o.work == "list" {
-		bench.List(s.out)
-		return nil
 	}
 	works, err := o.works()
 	if err != nil {
 		return err
 	}
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
 	b := bench.Bench{
-		Works: works, Format: spec.Format(o.written.word), WarmUp: o.warmUp, Runs: o.runs, Idle: o.idle, Profile: o.profile, Tell: s.err,
-		Self: bench.Self{Args: o.jobArguments(), Stderr: s.err},
+		Works: works, WarmUp: o.warmUp, Runs: o.runs, Idle: o.idle, Profile: o.profile, Tell: s.err,
+		Program: bench.Program{Path: self, Flags: o.jobFlags(), Stderr: s.err},
 	}
-	if len(o.paths) > 0 {
-		if _, _, err := o.specs.load(); err != nil { // the measured processes load the specs again
-			return err
-		}
-		b.Chosen = &bench.Chosen{Paths: o.paths, Tags: o.tags, Exclude: o.exclude, Only: o.only}
-	}
-	where, stop, err := o.cluster(&b.Cluster, works)
+	where, stop, err := o.cluster(&b.Cluster)
 	if err != nil {
 		return err
 	}
@@ -178,10 +150,10 @@ func (o *benchOptions) run(ctx context.Context, s streams) error {
 	return o.report(s.out, bench.NewReport(version(), where, outcomes))
 }
 
-// jobArguments returns what a measured process gets before its job. It inherits the environment, too.
-func (o *benchOptions) jobArguments() []string {
+// jobFlags returns what a measured process gets besides its job. It inherits the environment, too.
+func (o *benchOptions) jobFlags() []string {
 	logins := typedAmong(o.flags, func(f *pflag.Flag) bool { return connection.IsSecurity(flags.Heading(f)) })
-	return slices.Concat([]string{"bench", "--log-level", o.level.word, "--log-format", o.format.word}, logins, []string{"--" + benchJob})
+	return slices.Concat([]string{"--log-level", o.level.word, "--log-format", o.format.word}, logins)
 }
 
 // logIn gives a cluster the TLS and the logins of the flags. An embedded one has none.
@@ -206,88 +178,42 @@ func (o *benchOptions) measured(ctx context.Context, s streams) error {
 	if err := o.logIn(&job.Cluster, s); err != nil {
 		return err
 	}
+	if job.Pipeline != nil {
+		gctuning.MakeRoom(ctx) // like the command run; the floor is an ordinary client
+	}
 	if err := job.Work(ctx, o.logger(s.err), s.out); ctx.Err() == nil {
 		return err
 	}
 	return nil
 }
 
-// works returns the works that were chosen, changed by the flags that were given. A
-// work occurs once for each number of records.
-func (o *benchOptions) works() ([]bench.Work, error) {
-	chosen, err := o.named()
+// works returns a work for each number of records.
+func (o *benchOptions) works() (all []bench.Work, _ error) {
+	if _, _, err := o.specs.load(); err != nil { // the measured processes load the specs again
+		return nil, err
+	}
+	chosen := bench.Chosen{Paths: o.paths, Tags: o.tags, Exclude: o.exclude, Only: o.only, Format: spec.Format(o.written.word)}
+	p, err := chosen.Load()
 	if err != nil {
 		return nil, err
 	}
-	if len(o.paths) > 0 && len(chosen) > 1 {
-		return nil, errors.New("-f can only be used with a single workload. Choose one with --work")
+	load := o.load
+	if o.disorder > 0 {
+		load.Disorder = o.disorder / 100
+		load.DisorderBy = o.disorderBy.Seconds()
 	}
-	var all []bench.Work
-	for _, w := range chosen {
-		o.change(&w.Load)
-		if len(o.paths) > 0 {
-			w.Doc, w.Goal = strings.Join(o.paths, " "), 0
+	for _, load.Records = range o.records {
+		if err := load.Check(); err != nil {
+			return nil, err
 		}
-		for _, w.Load.Records = range o.sizes(w.Load) {
-			if err := w.Load.Check(); err != nil {
-				return nil, err
-			}
-			all = append(all, w)
-		}
+		all = append(all, bench.Work{Name: p.Name, Doc: strings.Join(o.paths, " "), Load: load, Pipeline: chosen})
 	}
 	return all, nil
 }
 
-func (o *benchOptions) named() (works []bench.Work, _ error) {
-	if o.work == "all" {
-		return bench.Works(), nil
-	}
-	for name := range strings.SplitSeq(o.work, ",") {
-		found := bench.Lookup(strings.TrimSpace(name))
-		if found == nil {
-			return nil, fmt.Errorf("--work %s: unknown workload. Run `aggrun bench --work list` to see all workloads", name)
-		}
-		works = append(works, found...)
-	}
-	return works, nil
-}
-
-// sizes returns the numbers of records with which to measure a load.
-func (o *benchOptions) sizes(l bench.Load) []int64 {
-	if !o.flags.Changed("records") {
-		return []int64{l.Records}
-	}
-	sizes := slices.Clone(o.records)
-	if o.work == "all" {
-		for i, n := range sizes {
-			sizes[i] = l.ShareOf(n)
-		}
-	}
-	return sizes
-}
-
-// change applies the flags that were given to a load.
-func (o *benchOptions) change(l *bench.Load) {
-	for flag, set := range map[string]func(){
-		"fields":      func() { l.Fields = o.load.Fields },
-		"mixed":       func() { l.Mixed = o.load.Mixed },
-		"topics":      func() { l.Topics = o.load.Topics },
-		"partitions":  func() { l.Partitions = o.load.Partitions },
-		"rate":        func() { l.Rate = o.load.Rate },
-		"keys":        func() { l.Keys = o.load.Keys },
-		"disorder":    func() { l.Disorder, l.DisorderBy = o.disorder/100, o.disorderBy.Seconds() },
-		"batch":       func() { l.Batch = o.load.Batch },
-		"compression": func() { l.Compression = o.load.Compression },
-	} {
-		if o.flags.Changed(flag) {
-			set()
-		}
-	}
-}
-
 // cluster sets c to the cluster that was named, or to an embedded one. stop ends
 // the embedded one.
-func (o *benchOptions) cluster(c *bench.Cluster, works []bench.Work) (where string, stop func(), err error) {
+func (o *benchOptions) cluster(c *bench.Cluster) (where string, stop func(), err error) {
 	if len(o.Brokers) == 0 {
 		e, err := embedded.Start(embedded.Options{})
 		if err != nil {
@@ -296,9 +222,8 @@ func (o *benchOptions) cluster(c *bench.Cluster, works []bench.Work) (where stri
 		*c = bench.Cluster{Brokers: e.Brokers(), Source: e.SourceRegistry(), Sink: e.SinkRegistry(), Embedded: true}
 		return "embedded", func() { _ = e.Close() }, nil // it has no data to lose
 	}
-	onlyNexmark := !slices.ContainsFunc(works, func(w bench.Work) bool { return !w.Load.Nexmark })
 	switch {
-	case o.written.word == string(spec.FormatJSON), onlyNexmark: // no registry is needed
+	case o.written.word == string(spec.FormatJSON): // no registry is needed
 	case o.SourceURL == "":
 		return "", nil, errors.New("no source registry is configured. Set --source-registry or " +
 			"AGGRUN_SOURCE_REGISTRY, or use `--format json`, which needs no registry")
@@ -319,9 +244,5 @@ func (o *benchOptions) report(out io.Writer, r bench.Report) error {
 	if o.json == "" {
 		return nil
 	}
-	file, err := os.Create(o.json)
-	if err != nil {
-		return err
-	}
-	return errors.Join(r.JSON(file), file.Close())
+	return r.Save(o.json)
 }

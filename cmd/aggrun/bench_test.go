@@ -1,7 +1,9 @@
 package main
 
 import (
+	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -12,7 +14,12 @@ import (
 func TestEndToEndSecureBench(t *testing.T) {
 	t.Parallel()
 	c := testcluster.NewSecure(t)
-	cmd := exec.CommandContext(t.Context(), "aggrun", "bench", "--brokers", strings.Join(c.Brokers, ","), "--format", "json", "--records", "2000", "--runs", "1", "--warm-up", "0")
+	path := filepath.Join(t.TempDir(), "spec.yaml")
+	if err := os.WriteFile(path, []byte("pipelines: {mine: {source: mine, window: 1s, operations: mean}}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), "aggrun", "bench", "-f", path, "--brokers", strings.Join(c.Brokers, ","),
+		"--format", "json", "--records", "2000", "--runs", "1", "--warm-up", "0")
 	for name, value := range c.Env {
 		if name == "AGGRUN_SASL_MECHANISM" {
 			cmd.Args = append(cmd.Args, "--sasl-mechanism", value)

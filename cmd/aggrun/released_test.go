@@ -77,16 +77,6 @@ func TestReleasedFunctions(t *testing.T) {
 	}
 }
 
-func TestReleasedWorkloads(t *testing.T) {
-	adviseOnBreak(t)
-	list := released(unset, "bench", "--work", "list").stdout
-	for _, name := range releasedLines(t, "workloads.txt") {
-		if !strings.Contains(list, "\n"+name+" ") {
-			t.Errorf("aggrun bench has no workload %s", name)
-		}
-	}
-}
-
 // TestReleasedFlags checks that every command accepts its flags in each of their
 // forms, with the same defaults.
 func TestReleasedFlags(t *testing.T) {

@@ -44,8 +44,6 @@ func productTexts(t *testing.T) (all []shownText) {
 		}
 		var read func(*testing.T, string, []byte) []shownText
 		switch {
-		case name == "cmd/aggrun/internal/bench/works.go": // Its literals are specs, which the benchmarks run.
-			return nil
 		case path.Ext(name) == ".go" && !strings.HasSuffix(name, "_test.go"):
 			read = literalTexts
 		case path.Dir(name) == "dashboard/page/templates":

@@ -1,5 +1,5 @@
 // Package logformat defines how the well-known log formats are taken apart. `aggrun init` proposes these expressions,
-// `aggrun bench` measures them, and a test keeps the examples and the guides in line with them.
+// internal/tools/bench measures them, and a test keeps the examples and the guides in line with them.
 package logformat
 
 import (

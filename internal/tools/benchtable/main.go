@@ -1,10 +1,10 @@
 // Command benchtable writes the table of backlogs in docs/reference/benchmarks.md, from the report of
-// `aggrun bench --work all --json` that is stored beside that page. It measures nothing itself. To renew the table, start
-// a Kafka with `make kafka-up`, and run this in the root of the repository:
+// internal/tools/bench that is stored beside that page. It measures nothing itself. To renew the table, start a Kafka
+// with `make kafka-up`, and run this in the root of the repository:
 //
 //	. .kafka/env
-//	go run ./cmd/aggrun bench --work all --json=docs/reference/benchmarks/bench.json --brokers $AGGRUN_TEST_BROKERS \
-//	    --source-registry $AGGRUN_TEST_SOURCE_REGISTRY --sink-registry $AGGRUN_TEST_SINK_REGISTRY
+//	go build -o bin/ ./cmd/aggrun
+//	go run ./internal/tools/bench --aggrun bin/aggrun --work all --json docs/reference/benchmarks/bench.json
 //	go run ./internal/tools/benchtable
 package main
 

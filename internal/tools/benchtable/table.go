@@ -1,6 +1,6 @@
 package main
 
-// This file turns a report of aggrun bench into a table in Markdown.
+// This file turns a report of internal/tools/bench into a table in Markdown.
 
 import (
 	"errors"
@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// report is the output of aggrun bench --json.
+// report is the output of internal/tools/bench --json.
 type report struct {
 	Version string `json:"version"` // of aggrun
 	Cluster string `json:"cluster"`

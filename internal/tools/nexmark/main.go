@@ -24,7 +24,7 @@ import (
 	"syscall"
 
 	"github.com/aggrun/aggrun/internal/benchmark/compression"
-	"github.com/aggrun/aggrun/internal/benchmark/nexmark"
+	"github.com/aggrun/aggrun/internal/tools/bench/nexmark"
 )
 
 type options struct {

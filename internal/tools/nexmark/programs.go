@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/benchmark/nexmark"
+	"github.com/aggrun/aggrun/internal/tools/bench/nexmark"
 )
 
 // These are the names of the programs.

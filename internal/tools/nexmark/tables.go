@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aggrun/aggrun/internal/benchmark/nexmark"
+	"github.com/aggrun/aggrun/internal/tools/bench/nexmark"
 )
 
 // outcome is what was measured for one query.

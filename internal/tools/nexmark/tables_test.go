@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"github.com/aggrun/aggrun/internal/benchmark/nexmark"
+	"github.com/aggrun/aggrun/internal/tools/bench/nexmark"
 )
 
 func TestTableSubtractsTheStartOfFlink(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/benchmark/cleanup"
 	"github.com/aggrun/aggrun/internal/benchmark/compression"
-	"github.com/aggrun/aggrun/internal/benchmark/nexmark"
+	"github.com/aggrun/aggrun/internal/tools/bench/nexmark"
 )
 
 const (

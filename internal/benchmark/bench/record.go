@@ -7,9 +7,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"strings"
-	"time"
 
-	"github.com/aggrun/aggrun/internal/benchmark/nexmark"
 	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -73,7 +71,6 @@ type field struct {
 	name   string
 	kind   kind
 	offset float64
-	counts bool // it rises with time, and resets every ten minutes
 }
 
 // fields returns value0, value1 and so on or, for mixed types, int0, long1 and so
@@ -82,7 +79,7 @@ func (l Load) fields() []field {
 	all := kinds()
 	var fields []field
 	for i := range l.Fields {
-		f := field{name: fmt.Sprintf("value%d", i), kind: kind{"double", plain("double"), appendDouble}, offset: float64(10 * i), counts: l.Counters}
+		f := field{name: fmt.Sprintf("value%d", i), kind: kind{"double", plain("double"), appendDouble}, offset: float64(10 * i)}
 		if l.Mixed {
 			f.kind = all[i%len(all)]
 			f.name = fmt.Sprintf("%s%d", f.kind.name, i)
@@ -108,32 +105,29 @@ func (l Load) schema() string {
 	return `{"type": "record", "name": "Bench", "fields": [` + strings.Join(fields, ", ") + `]}`
 }
 
-// encoder writes the values of records.
-type encoder struct {
+// Writer appends the value of a record with event time ms since the epoch, and with the number of its key.
+type Writer func(dst []byte, ms, key int64) []byte
+
+// Encoder writes the values of one topic's records.
+type Encoder struct {
+	Random *rand.Rand
+
 	schema int32       // id
 	format spec.Format // "" is Avro
 	keyed  bool
 	fields []field
-	random *rand.Rand
-
-	collected bool               // Load.Collected
-	syslog    bool               // Load.Syslog
-	events    *nexmark.Generator // replaces all of the above, unless it is nil
 }
 
-func (l Load) encoder(schema int32, random *rand.Rand) encoder {
-	if l.Nexmark {
-		return encoder{events: nexmark.NewGenerator(random)}
+func (l Load) writer(schema int32, random *rand.Rand) Writer {
+	e := &Encoder{Random: random, schema: schema, format: l.format(), keyed: l.Keys > 0, fields: l.fields()}
+	if l.Values != nil {
+		return l.Values(e)
 	}
-	return encoder{schema: schema, format: l.format(), keyed: l.Keys > 0, fields: l.fields(), random: random, collected: l.Collected, syslog: l.Syslog}
+	return e.append
 }
 
-// append writes a record with event time ms since the epoch. The value of every
-// field is its offset plus noise from -1 to 1.
-func (e *encoder) append(dst []byte, ms int64, key int64) []byte {
-	if e.events != nil {
-		return e.events.Append(dst, time.UnixMilli(ms))
-	}
+// append is the Writer of the encoder's format.
+func (e *Encoder) append(dst []byte, ms int64, key int64) []byte {
 	if write := seriesWriters[e.format]; write != nil {
 		return write(e, dst, ms, key)
 	}
@@ -143,19 +137,23 @@ func (e *encoder) append(dst []byte, ms int64, key int64) []byte {
 	if e.format == spec.FormatProtobuf {
 		return e.appendMessage(dst, ms, key)
 	}
+	return e.AppendAvro(dst, ms, key, e.noise)
+}
+
+// AppendAvro appends a record in Avro. The value of a field is computed from its offset, which is 0, 10, 20 and so on.
+func (e *Encoder) AppendAvro(dst []byte, ms, key int64, value func(offset float64) float64) []byte {
 	dst = appendDouble(format.AppendHeader(dst, e.schema), float64(ms)/1e3)
 	if e.keyed {
 		dst = binary.AppendVarint(dst, key)
 	}
 	for i := range e.fields {
 		f := &e.fields[i]
-		if f.counts {
-			dst = f.kind.append(dst, f.offset+float64(ms%600_000))
-		} else {
-			dst = f.kind.append(dst, e.value(f))
-		}
+		dst = f.kind.append(dst, value(f.offset))
 	}
 	return dst
 }
 
-func (e *encoder) value(f *field) float64 { return f.offset + 2*e.random.Float64() - 1 }
+func (e *Encoder) value(f *field) float64 { return e.noise(f.offset) }
+
+// noise returns the offset plus noise from -1 to 1.
+func (e *Encoder) noise(offset float64) float64 { return offset + 2*e.Random.Float64() - 1 }

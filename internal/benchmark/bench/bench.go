@@ -1,16 +1,16 @@
-// Package bench implements `aggrun bench`. It compares how fast a pipeline works through the backlog of a topic with
-// how fast a consumer can read that topic without decoding anything. That read-only consumer is called the floor,
-// because no pipeline can be expected to take less time.
+// Package bench measures for `aggrun bench` and for internal/tools/bench. It compares how fast a pipeline works through
+// the backlog of a topic with how fast a consumer can read that topic without decoding anything. That read-only consumer
+// is called the floor, because no pipeline can be expected to take less time.
 //
-// Begin with Bench.Run, which takes these steps for each workload (a Work, listed in works.go):
+// Begin with Bench.Run, which takes these steps for each workload (a Work):
 //
 //  1. It creates the topics and fills them with records (workload.go, record.go).
 //  2. It runs several turns. A turn measures the floor (floor.go) and the pipeline (aggregate.go). If idle pipelines
 //     were asked for, it also measures the pipeline with those running beside it (idle.go).
 //  3. It returns the measurements, which a Report prints as text or JSON (measures.go, report.go).
 //
-// Each measurement has a process of its own, so that the CPU time and memory are those of one Job alone. The program
-// starts these processes from its own executable (measure.go). They take turns at going first, and a ratio only
+// Each measurement has a process of its own, so that the CPU time and memory are those of one Job alone. These
+// processes run aggrun with a hidden flag (measure.go). They take turns at going first, and a ratio only
 // compares two processes of the same turn, so a machine that is slow for a while affects both sides alike.
 //
 // Every topic, consumer group and subject that a run creates has the same random prefix. They are deleted when the
@@ -27,31 +27,31 @@ import (
 	"os"
 	"path/filepath"
 	"time"
-
-	"github.com/aggrun/aggrun/spec"
 )
+
+// Work is a load, and a pipeline that aggregates it. The pipeline's sources are replaced by the bench's topics.
+type Work struct {
+	Name     string
+	Doc      string
+	Goal     float64 // the ratio to the floor that aggrun must reach on two cores; 0: none
+	Load     Load
+	Pipeline Chosen
+}
 
 // Bench says what to measure, and on which cluster.
 type Bench struct {
 	Cluster Cluster
 	Works   []Work
-	Chosen  *Chosen     // replaces the works' own pipelines
-	Format  spec.Format // of records and results; "": that of the pipeline
-	WarmUp  int         // first turns of each work, which do not count
-	Runs    int         // turns that count
-	Idle    int         // idle pipelines; each turn then has one more process, which runs them beside the measured one
-	Profile string      // folder for CPU profiles; "" writes none
-	Self    Self
+	WarmUp  int    // first turns of each work, which do not count
+	Runs    int    // turns that count
+	Idle    int    // idle pipelines; each turn then has one more process, which runs them beside the measured one
+	Profile string // folder for CPU profiles; "" writes none
+	Program Program
 	Tell    io.Writer // progress
 }
 
 // Run measures one work after another.
 func (b Bench) Run(ctx context.Context) ([]Outcome, error) {
-	dir, err := os.MkdirTemp("", "aggrun-bench-")
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = os.RemoveAll(dir) }()
 	if b.Profile != "" {
 		if err := os.MkdirAll(b.Profile, 0o755); err != nil {
 			return nil, err
@@ -59,7 +59,7 @@ func (b Bench) Run(ctx context.Context) ([]Outcome, error) {
 	}
 	var all []Outcome
 	for _, w := range b.Works {
-		o, err := b.measure(ctx, dir, w)
+		o, err := b.measure(ctx, w)
 		if ctx.Err() != nil {
 			return all, errors.New("the benchmark was interrupted, and its topics and schemas were removed")
 		}
@@ -72,12 +72,8 @@ func (b Bench) Run(ctx context.Context) ([]Outcome, error) {
 }
 
 // measure measures one work. Its topics have names that no other work uses.
-func (b Bench) measure(ctx context.Context, dir string, w Work) (o Outcome, err error) {
-	chosen, err := b.choose(dir, w)
-	if err != nil {
-		return o, err
-	}
-	p, err := chosen.load()
+func (b Bench) measure(ctx context.Context, w Work) (o Outcome, err error) {
+	p, err := w.Pipeline.Load()
 	if err != nil {
 		return o, err
 	}
@@ -101,8 +97,8 @@ func (b Bench) measure(ctx context.Context, dir string, w Work) (o Outcome, err 
 	o.describe(b.Tell)
 	err = b.turns(ctx, &o, w, Job{
 		Cluster: b.Cluster, Name: name, Topics: topics, Sinks: name,
-		Records: w.Load.Records, Ordered: w.Load.Disorder == 0, Pipeline: &chosen,
-		CloseOpen: w.Load.Nexmark, // otherwise its daily windows would never be written
+		Records: w.Load.Records, Ordered: w.Load.Disorder == 0, Pipeline: &w.Pipeline,
+		CloseOpen: w.Load.Daily,
 	})
 	return o, err
 }
@@ -144,22 +140,6 @@ func (b Bench) label(w Work) string {
 	return w.Name
 }
 
-// choose returns the user's pipeline or, if there is none, writes the work's own to
-// a file.
-func (b Bench) choose(dir string, w Work) (Chosen, error) {
-	format := b.Format
-	if w.Load.Nexmark {
-		format = spec.FormatJSON
-	}
-	if b.Chosen != nil {
-		chosen := *b.Chosen
-		chosen.Format = format
-		return chosen, nil
-	}
-	path := filepath.Join(dir, w.Name+".yaml")
-	return Chosen{Paths: []string{path}, Format: format}, os.WriteFile(path, []byte(w.Text), 0o600)
-}
-
 func names(topics int) (name string, all []string) {
 	id := make([]byte, 5)
 	_, _ = rand.Read(id) // never fails
@@ -189,12 +169,12 @@ func (b Bench) turn(ctx context.Context, n int, name string, j Job) (t Turn, err
 		j.Profile, floor.Profile, beside.Profile = j.Profile+".pprof", j.Profile+"-floor.pprof", j.Profile+"-idle.pprof"
 	}
 	steps := []func() error{
-		func() (err error) { t.Floor, err = b.Self.measure(ctx, floor); return err },
-		func() (err error) { t.Run, err = b.Self.measure(ctx, j); return err },
+		func() (err error) { t.Floor, err = b.Program.measure(ctx, floor); return err },
+		func() (err error) { t.Run, err = b.Program.measure(ctx, j); return err },
 	}
 	if b.Idle > 0 {
 		steps = append(steps, func() error {
-			s, err := b.Self.measure(ctx, beside)
+			s, err := b.Program.measure(ctx, beside)
 			t.WithIdle = &s
 			return err
 		})

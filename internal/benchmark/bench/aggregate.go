@@ -30,9 +30,9 @@ type Chosen struct {
 	Format spec.Format `json:"format,omitempty"`
 }
 
-// load finds the pipeline in its specs. It checks the pipeline before it is
+// Load finds the pipeline in its specs. It checks the pipeline before it is
 // changed, so that messages have the user's names and positions.
-func (c Chosen) load() (spec.Pipeline, error) {
+func (c Chosen) Load() (spec.Pipeline, error) {
 	loaded, err := spec.Load(c.Paths, spec.Options{Tags: c.Tags, Exclude: c.Exclude})
 	if err != nil {
 		return spec.Pipeline{}, err
@@ -131,7 +131,7 @@ func (j Job) aggregate(ctx context.Context, log *slog.Logger, m *meter) (Sample,
 // plan returns the plan of the pipeline under another name. It reads the given
 // topics.
 func (j Job) plan(name, sinks string, topics []string) (*planner.Plan, error) {
-	p, err := j.Pipeline.load()
+	p, err := j.Pipeline.Load()
 	if err != nil {
 		return nil, err
 	}

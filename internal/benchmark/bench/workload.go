@@ -14,7 +14,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/aggrun/aggrun/internal/benchmark/compression"
-	"github.com/aggrun/aggrun/internal/benchmark/nexmark"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -25,10 +24,6 @@ type Load struct {
 	Plain       bool        `json:"plain_json"`          // instead of Avro
 	Format      spec.Format `json:"format,omitempty"`    // "" is Avro, or plain JSON if Plain
 	Mixed       bool        `json:"mixed"`               // fields of nine types in turn, instead of doubles
-	Counters    bool        `json:"counters,omitempty"`  // in Avro: the fields are counters
-	Collected   bool        `json:"collected,omitempty"` // in OTLP: a record is a collector's batch, with 200 data points of each field
-	Syslog      bool        `json:"syslog,omitempty"`    // in plain text: the lines are syslog, instead of an access log
-	Nexmark     bool        `json:"nexmark,omitempty"`   // the records are Nexmark events, which have fixed fields and are always plain JSON
 	Partitions  int         `json:"partitions"`          // of each topic
 	Topics      int         `json:"topics"`              //
 	Rate        float64     `json:"rate"`                // records a second of event time in each topic
@@ -37,6 +32,16 @@ type Load struct {
 	DisorderBy  float64     `json:"disorder_by_seconds"` // the most by which it is earlier
 	Batch       int         `json:"batch"`               // about so many records in a batch; 0: as the client chooses
 	Compression string      `json:"compression"`         // a codec's name; "" and none: none
+
+	// The rest is for records that the settings above cannot describe.
+	Values func(*Encoder) Writer `json:"-"` // returns the writer of one topic's values; nil: that of the format
+	What   string                `json:"-"` // what a record has, for the report; "": its number of fields
+	Daily  bool                  `json:"-"` // start at midnight, and write the windows that are open at the end
+}
+
+// Standard returns the load that the flags of `aggrun bench` change.
+func Standard() Load {
+	return Load{Records: 3_000_000, Fields: 10, Partitions: 4, Topics: 1, Rate: 1000}
 }
 
 // format returns the format of the records.
@@ -45,11 +50,6 @@ func (l Load) format() spec.Format {
 		return spec.FormatJSON
 	}
 	return l.Format
-}
-
-func (l Load) with(change func(*Load)) Load {
-	change(&l)
-	return l
 }
 
 // longest bounds the event time of a load, since Kafka has no timestamps before 1970.
@@ -88,16 +88,16 @@ const old = time.Hour
 // filler writes a load. Record i of each topic has event time i/rate seconds after
 // the first. Topics take turns, so event time advances in all of them alike.
 type filler struct {
-	load     Load
-	topics   []string
-	encoders []encoder // by topic
-	keys     []key
-	start    int64 // ms since the epoch
-	random   *rand.Rand
-	room     []byte // memory for the next values
-	bytes    int64
-	batches  atomic.Int64
-	failed   atomic.Pointer[error]
+	load    Load
+	topics  []string
+	writers []Writer // by topic
+	keys    []key
+	start   int64 // ms since the epoch
+	random  *rand.Rand
+	room    []byte // memory for the next values
+	bytes   int64
+	batches atomic.Int64
+	failed  atomic.Pointer[error]
 }
 
 // key is a record key and the partition that Kafka's own producer gives it.
@@ -112,12 +112,12 @@ func newFiller(load Load, topics []string, schemas []int32, now time.Time) *fill
 		load: load, topics: topics, random: rand.New(rand.NewPCG(1, 1)),
 		start: now.Add(-old - span).Truncate(time.Second).UnixMilli(),
 	}
-	if load.Nexmark {
+	if load.Daily {
 		// Starting at midnight keeps the number of daily windows independent of the time of the measurement.
 		f.start -= f.start % (24 * time.Hour).Milliseconds()
 	}
 	for i := range topics {
-		f.encoders = append(f.encoders, load.encoder(schemas[i], rand.New(rand.NewPCG(1, uint64(2+i)))))
+		f.writers = append(f.writers, load.writer(schemas[i], rand.New(rand.NewPCG(1, uint64(2+i)))))
 	}
 	hash := kgo.StickyKeyPartitioner(nil).ForTopic("")
 	for k := range min(int64(load.Keys), load.Records) {
@@ -177,7 +177,7 @@ func (f *filler) record(topic int, i int64) *kgo.Record {
 		f.room = make([]byte, 0, chunk)
 	}
 	at := len(f.room)
-	f.room = f.encoders[topic].append(f.room, ms, chosen)
+	f.room = f.writers[topic](f.room, ms, chosen)
 	r.Value = slices.Clip(f.room[at:])
 	f.bytes += int64(len(r.Key) + len(r.Value))
 	return r
@@ -228,19 +228,14 @@ const largest = 1_000_000
 func (f *filler) batchBytes() int32 {
 	const batch, attributes, headers = 65, 1, 1
 	length := func(x int) int { return len(binary.AppendVarint(nil, int64(x))) }
-	e := f.load.encoder(0, f.random)
-	value := len(e.append(nil, f.start, int64(f.load.Keys)))
-	longestValue := value
-	if f.load.Nexmark { // its events differ in size, and even the smallest batch has to hold an auction
-		value = nexmark.MeanBytes
-		longestValue = nexmark.MaxBytes
-	}
+	write := f.load.writer(0, f.random)
+	value := len(write(nil, f.start, int64(f.load.Keys)))
 	key := 0
 	if n := len(f.keys); n > 0 {
 		key = len(f.keys[n-1].bytes)
 	}
 	apart := float64(f.load.Partitions) / f.load.Rate * 1e3 // ms
-	size := batch + longestValue - value
+	size := batch
 	for i := 0; i < f.load.Batch && size < largest; i++ {
 		record := attributes + length(int(float64(i)*apart)) + length(i) + length(key) + key + length(value) + value + headers
 		size += length(record) + record

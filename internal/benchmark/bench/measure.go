@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"runtime"
 	"runtime/pprof"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,7 +20,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/aggrun/aggrun/cmd/aggrun/internal/gctuning"
 	"github.com/aggrun/aggrun/internal/benchmark/resident"
 )
 
@@ -67,9 +67,6 @@ func (j Job) Work(ctx context.Context, log *slog.Logger, w io.Writer) error {
 	idle, err := j.standBy(ctx, log)
 	if err != nil {
 		return err
-	}
-	if j.Pipeline != nil {
-		gctuning.MakeRoom(ctx) // like the command run; the floor is an ordinary client
 	}
 	m := newMeter(j.Pipeline != nil)
 	s, last, err := j.read(ctx, log, m)
@@ -164,27 +161,27 @@ func peak() int64 {
 	return int64(memory.Sys)
 }
 
-// Self starts this program again to do a job. Args come before the text of the job.
-type Self struct {
-	Args   []string
+// JobFlag is the flag of `aggrun bench` that makes it do one job.
+const JobFlag = "job"
+
+// Program starts aggrun to do a job.
+type Program struct {
+	Path   string
+	Flags  []string // further flags of its command bench
 	Stderr io.Writer
 }
 
 // measure does the job in a process of its own, so that memory and time are those
 // of the job alone.
-func (s Self) measure(ctx context.Context, j Job) (Sample, error) {
-	program, err := os.Executable()
-	if err != nil {
-		return Sample{}, err
-	}
+func (p Program) measure(ctx context.Context, j Job) (Sample, error) {
 	text, err := json.Marshal(j)
 	if err != nil {
 		return Sample{}, err
 	}
 	var out bytes.Buffer
-	cmd := exec.CommandContext(ctx, program, append(s.Args, string(text))...)
-	cmd.Args[0] = os.Args[0]
-	cmd.Stdout, cmd.Stderr = &out, s.Stderr
+	cmd := exec.CommandContext(ctx, p.Path, slices.Concat([]string{"bench"}, p.Flags, []string{"--" + JobFlag, string(text)})...)
+	cmd.Args[0] = "aggrun"
+	cmd.Stdout, cmd.Stderr = &out, p.Stderr
 	// The process needs time to commit or abort, to leave the group and to stop the
 	// profile.
 	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(os.Interrupt) }, patience

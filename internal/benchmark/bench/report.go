@@ -2,9 +2,11 @@ package bench
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"math"
+	"os"
 	"runtime"
 	"strings"
 	"text/tabwriter"
@@ -47,6 +49,15 @@ func (r Report) JSON(w io.Writer) error {
 	e.SetIndent("", "  ")
 	e.SetEscapeHTML(false)
 	return e.Encode(r)
+}
+
+// Save writes the JSON to a file.
+func (r Report) Save(path string) error {
+	file, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(r.JSON(file), file.Close())
 }
 
 // Text writes the report for people.
@@ -95,8 +106,8 @@ func (o *Outcome) describe(w io.Writer) {
 	if l.Mixed {
 		what[0] += " of mixed types"
 	}
-	if l.Nexmark {
-		what[0] = "Nexmark events"
+	if l.What != "" {
+		what[0] = l.What
 	}
 	if l.Plain {
 		what[0] += " as plain JSON"

@@ -23,9 +23,9 @@ func TestStandBy(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = c.Close() }()
-	w := Lookup("first")[0]
+	const text = "pipelines: {bench: {source: bench, window: 1s, operations: mean}}"
 	path := filepath.Join(t.TempDir(), "spec.yaml")
-	if err := os.WriteFile(path, []byte(w.Text), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	j := Job{
@@ -36,7 +36,7 @@ func TestStandBy(t *testing.T) {
 	if _, err := j.standBy(t.Context(), log); err == nil || !strings.Contains(err.Error(), "the idle pipelines stopped unexpectedly: ") {
 		t.Errorf("without topics: %v", err)
 	}
-	if _, err := j.prepare(t.Context(), w.Load, idleTopics("b", 2, 1)); err != nil {
+	if _, err := j.prepare(t.Context(), Standard(), idleTopics("b", 2, 1)); err != nil {
 		t.Fatal(err)
 	}
 	idle, err := j.standBy(t.Context(), log)

@@ -28,9 +28,9 @@ func TestRecords(t *testing.T) {
 			if _, err := avro.ParseSchema(l.schema()); err != nil {
 				t.Fatal(err)
 			}
-			e := l.encoder(7, rand.New(rand.NewPCG(1, 2)))
+			write := l.writer(7, rand.New(rand.NewPCG(1, 2)))
 			for i := range int64(1000) {
-				id, body, err := format.Header(e.append(nil, 1_700_000_000_000+i, i%300))
+				id, body, err := format.Header(write(nil, 1_700_000_000_000+i, i%300))
 				if err != nil || id != 7 {
 					t.Fatal(id, err)
 				}
@@ -162,18 +162,4 @@ func TestSpread(t *testing.T) {
 			t.Errorf("got %v, want %v", got, c.want)
 		}
 	}
-}
-
-func TestShareOf(t *testing.T) {
-	f := func(own, n, want int64) {
-		t.Helper()
-		if got := (Load{Records: own}).ShareOf(n); got != want {
-			t.Errorf("a load of %d records gets %d of %d, want %d", own, got, n, want)
-		}
-	}
-	f(standard.Records, 1e6, 1e6)
-	f(3*standard.Records, 1e6, 1e6)
-	f(standard.Records/50, 1e6, 20_000)
-	f(standard.Records/50, 2000, 1000)
-	f(standard.Records/50, 10, 10)
 }

@@ -9,7 +9,7 @@ import (
 // This file writes records as plain JSON, with the same values as in Avro.
 
 // appendText appends a record as a JSON object.
-func (e *encoder) appendText(dst []byte, ms int64, key int64) []byte {
+func (e *Encoder) appendText(dst []byte, ms int64, key int64) []byte {
 	dst = appendNumber(append(dst, `{"time":`...), float64(ms)/1e3)
 	if e.keyed {
 		dst = strconv.AppendInt(append(dst, `,"`+keyField+`":`...), key, 10)

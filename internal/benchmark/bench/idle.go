@@ -66,7 +66,7 @@ func (j Job) idlePlans() (plans []*planner.Plan, err error) {
 	if j.Idle == 0 {
 		return nil, nil
 	}
-	p, err := j.Pipeline.load()
+	p, err := j.Pipeline.Load()
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,12 @@ import (
 	"time"
 )
 
+// These are the approximate mean and an upper bound of the size of an encoded event.
+const (
+	meanBytes = 333
+	maxBytes  = 900
+)
+
 var midnight = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func generate(seed uint64, events int) (text []byte) {
@@ -71,7 +77,7 @@ func TestEventsFollowTheModel(t *testing.T) {
 			t.Fatalf("%s: %v", line, err)
 		}
 		o.add("bytes", len(line))
-		o.share("within MaxBytes", len(line) <= MaxBytes)
+		o.share("within maxBytes", len(line) <= maxBytes)
 		o.share("people", e.Person != nil)
 		o.share("auctions", e.Auction != nil)
 		o.share("bids", e.Bid != nil)
@@ -126,8 +132,8 @@ func TestEventsFollowTheModel(t *testing.T) {
 	f("channel id in the URL", 0.45, 0.01)
 	f("low price", 1.0/3, 0.01)
 	f("high price", 1.0/3, 0.01)
-	f("bytes", MeanBytes, 5)
-	f("within MaxBytes", 1, 0)
+	f("bytes", meanBytes, 5)
+	f("within maxBytes", 1, 0)
 	f("category", 12, 0.1)
 	f("person size", 200, 2)
 	f("auction size", 500, 3)

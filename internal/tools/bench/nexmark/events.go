@@ -1,5 +1,5 @@
 // Package nexmark provides the events and the windowed queries of Nexmark, a public benchmark for stream processors
-// that models an online auction. `aggrun bench` and the comparison with Flink both take them from here.
+// that models an online auction. The workloads and the comparison with Flink both take them from here.
 //
 // The events follow the model and the default settings of https://github.com/nexmark/nexmark, and are encoded the way
 // Flink writes them to Kafka. They have the same distributions as the published events, but not the same values,
@@ -19,12 +19,6 @@ import (
 
 // Rate is the number of events per second of event time.
 const Rate = 10_000
-
-// These are the approximate mean and an upper bound of the size of an encoded event.
-const (
-	MeanBytes = 333
-	MaxBytes  = 900
-)
 
 // Events come in rounds of one person, three auctions and 46 bids.
 const (

@@ -35,7 +35,7 @@ func (l Load) registered() sr.Schema {
 }
 
 // appendMessage appends the schema id, the index of the first message, and that message.
-func (e *encoder) appendMessage(dst []byte, ms, key int64) []byte {
+func (e *Encoder) appendMessage(dst []byte, ms, key int64) []byte {
 	dst = append(format.AppendHeader(dst, e.schema), 0)
 	dst = appendDouble(protowire.AppendTag(dst, timeNumber, protowire.Fixed64Type), float64(ms)/1e3)
 	if e.keyed && key != 0 {

@@ -33,8 +33,8 @@ func TestPlainRecords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	asAvro := encoder{7, "", true, l.fields(), rand.New(rand.NewPCG(1, 2)), false, false, nil}
-	asText := encoder{0, "json", true, l.fields(), rand.New(rand.NewPCG(1, 2)), false, false, nil}
+	asAvro := Encoder{rand.New(rand.NewPCG(1, 2)), 7, "", true, l.fields()}
+	asText := Encoder{rand.New(rand.NewPCG(1, 2)), 0, "json", true, l.fields()}
 	for i := range int64(1000) {
 		var want, got map[string]any
 		if _, err := schema.Decode(asAvro.append(nil, 1_700_000_000_000+i, i)[5:], &want); err != nil {

@@ -13,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sr"
 
-	"github.com/aggrun/aggrun/cmd/aggrun/internal/example"
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/internal/benchmark/cleanup"
+	"github.com/aggrun/aggrun/internal/newtopics"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -76,7 +76,7 @@ func (c Cluster) prepare(ctx context.Context, l Load, topics []string) ([]int32,
 	if err != nil {
 		return nil, fmt.Errorf("cannot create topics: %w", err)
 	}
-	if err := example.Await(ctx, admin, topics); err != nil {
+	if err := newtopics.Await(ctx, admin, topics); err != nil {
 		return nil, err
 	}
 	ids := make([]int32, len(topics))
