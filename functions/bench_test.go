@@ -23,7 +23,7 @@ func BenchmarkAdd(b *testing.B) {
 			}
 			for label, values := range map[string][]float64{"noise": noise, "offset": upon} {
 				b.Run(fmt.Sprintf("%s/%s/%d", name, label, n), func(b *testing.B) {
-					a := New(Kind(kind))
+					a := newAccumulator(Kind(kind))
 					b.ReportAllocs()
 					for i := 0; b.Loop(); i += n {
 						if i%1000 == 0 {
@@ -43,7 +43,7 @@ func BenchmarkReset(b *testing.B) {
 	times, values := benchmarkInput(10)
 	for kind, name := range kindNames {
 		b.Run(name, func(b *testing.B) {
-			a := New(Kind(kind))
+			a := newAccumulator(Kind(kind))
 			a.Add(times, values)
 			for b.Loop() {
 				a.Reset()
@@ -70,7 +70,7 @@ func BenchmarkValue(b *testing.B) {
 		times, values := benchmarkInput(n)
 		for _, f := range valued() {
 			b.Run(fmt.Sprintf("%s/%d", f.Name, n), func(b *testing.B) {
-				a := New(f.Kind)
+				a := newAccumulator(f.Kind)
 				for b.Loop() {
 					a.Reset()
 					a.Add(times, values)
@@ -100,7 +100,7 @@ func BenchmarkMerge(b *testing.B) {
 	times, values := benchmarkInput(40)
 	for kind, name := range kindNames {
 		b.Run(name, func(b *testing.B) {
-			a := New(Kind(kind))
+			a := newAccumulator(Kind(kind))
 			var parts []Accumulator
 			for i := 0; i < 40; i += 10 {
 				parts = append(parts, fold(nil, Kind(kind), window{times[i : i+10], values[i : i+10]}))
@@ -141,7 +141,7 @@ func BenchmarkQuartiles(b *testing.B) {
 				parts = append(parts, fold(nil, Samples, window{times, values}.cut(i*n/4, (i+1)*n/4)))
 			}
 			b.Run(fmt.Sprintf("%s/%d", shape.name, n), func(b *testing.B) {
-				s := New(Samples).(*samples)
+				s := newAccumulator(Samples).(*samples)
 				b.ReportAllocs()
 				for b.Loop() {
 					s.Reset()
@@ -167,9 +167,9 @@ func BenchmarkPercentiles(b *testing.B) {
 		_, values := benchmarkInput(windows * rows * FewColumns)
 		dst := make([]float64, 3*FewColumns)
 		few := [2]*Few{NewFew(sets[0]), NewFew(sets[1])}
-		a := New(Samples)
+		a := newAccumulator(Samples)
 		for way, compute := range map[string]func(set int, table []float64){
-			"few": func(set int, table []float64) { few[set].Compute(dst, table, rows, FewColumns, FewColumns) },
+			"few": func(set int, table []float64) { few[set].Compute(dst, table, []int{rows}, FewColumns, FewColumns) },
 			"accumulator": func(set int, table []float64) {
 				a.Reset()
 				a.Add(nil, table[:rows])

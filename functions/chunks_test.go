@@ -123,9 +123,9 @@ func TestMergeLeavesTheOtherAlone(t *testing.T) {
 func TestMergeWithEmptyChangesNoBit(t *testing.T) {
 	eachWindow(testsize.Rounds(15, 500), func(_ *rand.Rand, label string, kind Kind, w window) {
 		want := allBits(kind, fold(nil, kind, w))
-		left, right := New(kind), fold(nil, kind, w)
+		left, right := newAccumulator(kind), fold(nil, kind, w)
 		left.Merge(fold(nil, kind, w))
-		right.Merge(New(kind))
+		right.Merge(newAccumulator(kind))
 		for _, a := range []Accumulator{left, right} {
 			if got := allBits(kind, a); !slices.Equal(got, want) {
 				t.Errorf("kind %d, %s: %v\n%s\n%s", kind, label, w.values, got, want)
@@ -154,7 +154,7 @@ func TestResetMakesAsNew(t *testing.T) {
 	eachWindow(testsize.Rounds(15, 500), func(_ *rand.Rand, label string, kind Kind, w window) {
 		a, seen := used[kind]
 		if !seen {
-			a = New(kind)
+			a = newAccumulator(kind)
 			used[kind] = a
 		}
 		a.Reset()
@@ -170,7 +170,7 @@ func TestWarmAccumulatorsDoNotAllocate(t *testing.T) {
 	times, values := benchmarkInput(1000)
 	values[10], values[11], values[12] = math.Inf(1), 1e300, 1e-300
 	for kind := range kinds {
-		a, other := New(kind), New(kind)
+		a, other := newAccumulator(kind), newAccumulator(kind)
 		other.Add(times, values)
 		functions := valued()
 		window := func() {
@@ -200,7 +200,7 @@ func TestMakeMakesSeparateOnes(t *testing.T) {
 		}
 		all := Make(kind, len(windows))
 		for i, w := range windows {
-			if got, want := snapshot(all[i]), snapshot(New(kind)); got != want {
+			if got, want := snapshot(all[i]), snapshot(newAccumulator(kind)); got != want {
 				t.Errorf("kind %d, number %d is made as %s, not %s", kind, i, got, want)
 			}
 			all[i].Add(w.times, w.values)

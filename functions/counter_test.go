@@ -33,7 +33,7 @@ func windowed(name string, total Total, all []sample, size, pane int64, since *S
 	for total.Start = 0; len(all) > 0; total.Start += size {
 		total.End = total.Start + size
 		for len(all) > 0 && all[0].Time < total.End {
-			a := New(Counter).(*track)
+			a := newAccumulator(Counter).(*track)
 			a.maxGap, a.counterLimits = total.MaxGap, total.limits()
 			for end := min(all[0].Time/pane*pane+pane, total.End); len(all) > 0 && all[0].Time < end; all = all[1:] {
 				a.AddRows(&Rows{Times: []int64{all[0].Time}, X: []float64{all[0].Value}, Y: []float64{bit(!all[0].Off)}, Starts: []float64{all[0].Start}})

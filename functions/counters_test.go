@@ -133,7 +133,7 @@ func dealt(r *rand.Rand, kind Kind, points []Point, maxGap int64) []Accumulator 
 
 func TestCountersKeepFewSamples(t *testing.T) {
 	for kind, want := range map[Kind]int64{Counter: 0, Gauge: 0, Held: 20_000} {
-		a := New(kind).(Track)
+		a := newAccumulator(kind).(Track)
 		a.SetMaxGap(1000)
 		for i := range 10_000 {
 			a.Add([]int64{int64(i)}, []float64{float64(i % 3000)})

@@ -40,7 +40,7 @@ func addCut(r *rand.Rand, a TextAccumulator, texts [][]byte) {
 
 func TestDistinctTextsAgainstAMap(t *testing.T) {
 	r := rand.New(rand.NewPCG(17, 18))
-	whole, part := New(Distinct).(TextAccumulator), New(Distinct).(TextAccumulator)
+	whole, part := newAccumulator(Distinct).(TextAccumulator), newAccumulator(Distinct).(TextAccumulator)
 	for i := range testsize.Rounds(300, 2000) {
 		n := r.IntN(60)
 		if i%100 == 0 {
@@ -154,7 +154,7 @@ func ascending(n int) []float64 {
 func TestWarmTextsDoNotAllocate(t *testing.T) {
 	texts := textWindow(rand.New(rand.NewPCG(19, 20)), 1000)
 	for _, kind := range []Kind{Tally, Distinct} {
-		a, other := New(kind).(TextAccumulator), New(kind).(TextAccumulator)
+		a, other := newAccumulator(kind).(TextAccumulator), newAccumulator(kind).(TextAccumulator)
 		other.AddTexts(texts)
 		window := func() {
 			a.Reset()

@@ -34,7 +34,7 @@ func TestExamplesOfTheTable(t *testing.T) {
 			}
 			value, _ = f.With(params)
 		}
-		a := New(f.Kind)
+		a := newAccumulator(f.Kind)
 		if f.Items != nil {
 			a = newCollector(f.Kind, int(parse(t, args[1])))
 		}

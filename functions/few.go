@@ -44,14 +44,11 @@ func NewFew(functions []Function) *Few {
 //
 // There must be at least one row, and from 1 to [FewColumns] columns, but no more than stride. Compute panics
 // otherwise, or if values is too short. The results of a column are valid only if [Few.Count] is above 0 for it.
-func (f *Few) Compute(dst, values []float64, rows, stride, columns int) {
-	f.ComputeParts(dst, values, []int{rows}, stride, columns)
-}
-
-// ComputeParts is like [Few.Compute] for a table whose rows are divided into consecutive parts, such as those of several
-// partitions. parts has the number of rows in each, which must be at least 1. The results are bit for bit those of
-// giving each part an accumulator of its own, and merging these in order.
-func (f *Few) ComputeParts(dst, values []float64, parts []int, stride, columns int) {
+//
+// The rows are divided into consecutive parts, such as those of several partitions. parts has the number of rows in each, which
+// must be at least 1. The results are bit for bit those of giving each part an accumulator of its own, and merging
+// these in order.
+func (f *Few) Compute(dst, values []float64, parts []int, stride, columns int) {
 	f.columns = columns
 	rows := parts[0]
 	f.summarize(&f.of, values, rows, stride)

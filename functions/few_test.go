@@ -35,12 +35,10 @@ func TestFewIsExact(t *testing.T) {
 			stride := n + r.IntN(3)
 			values, present := randomRows(r, rows, stride)
 			parts := []int{rows}
-			if round%2 == 0 {
-				few.Compute(got, values, rows, stride, n)
-			} else {
+			if round%2 == 1 {
 				parts = randomParts(r, rows)
-				few.ComputeParts(got, values, parts, stride, n)
 			}
+			few.Compute(got, values, parts, stride, n)
 			for i, column := range present[:n] {
 				if slices.ContainsFunc(column, func(v float64) bool { return v != 0 && math.Abs(v) < 0x1p-340 || math.Abs(v) > 0x1p449 }) {
 					column = nil
@@ -148,9 +146,9 @@ func randomSignal(r *rand.Rand) func() float64 {
 func checkFew(t *testing.T, functions []Function, parts [][]float64, got []float64) {
 	t.Helper()
 	for i, f := range functions {
-		a := New(f.Kind)
+		a := newAccumulator(f.Kind)
 		for _, values := range parts {
-			part := New(f.Kind)
+			part := newAccumulator(f.Kind)
 			part.Add(make([]int64, len(values)), values)
 			a.Merge(part)
 		}
@@ -177,7 +175,7 @@ func BenchmarkFew(b *testing.B) {
 		few.arithmetic = a
 		b.Run(name, func(b *testing.B) {
 			for i := 0; b.Loop(); i++ {
-				few.Compute(dst, values[i%windows*side*side:], side, side, side)
+				few.Compute(dst, values[i%windows*side*side:], []int{side}, side, side)
 			}
 		})
 	}

@@ -61,7 +61,7 @@ func twinsOf(kind Kind, add func(Accumulator, []float64), t *testing.T) {
 	r := rand.New(rand.NewPCG(27, 28))
 	check := func(label string, values []float64) {
 		w := window{make([]int64, len(values)), values}
-		plain, cut := New(kind), fold(r, kind, w)
+		plain, cut := newAccumulator(kind), fold(r, kind, w)
 		add(plain, values)
 		if got, want := snapshot(cut), snapshot(plain); got != want {
 			t.Fatalf("%s: %v\n%s\n%s", label, values, got, want)

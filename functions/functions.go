@@ -5,7 +5,7 @@
 // function, create an accumulator of its Kind, add values, and read the result:
 //
 //	mean, _ := functions.Lookup("mean")
-//	acc := functions.New(mean.Kind)
+//	acc := functions.Make(mean.Kind, 1)[0]
 //	acc.Add([]int64{1e9, 2e9, 3e9}, []float64{3, 1, 5}) // event times and values
 //	result, ok := mean.Value(acc)                       // 3, true
 //
@@ -49,7 +49,7 @@
 // CONTRIBUTING.md lists all steps.
 package functions
 
-// Accumulator collects the values of one argument in one window and partition. Create one with [New] or [Make], and
+// Accumulator collects the values of one argument in one window and partition. Create one with [Make], and
 // read results from it with Function.Value. It is not safe for concurrent use.
 type Accumulator interface {
 	// Add adds values in order. times has the event time of each value, in nanoseconds since the epoch. No value may be

@@ -86,7 +86,7 @@ func FuzzRadixSort(f *testing.F) {
 			return
 		}
 		want := slices.Sorted(slices.Values(keys))
-		New(Samples).(*samples).radixSort(keys)
+		newAccumulator(Samples).(*samples).radixSort(keys)
 		if !slices.Equal(keys, want) {
 			t.Errorf("%v, want %v", keys, want)
 		}

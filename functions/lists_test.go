@@ -66,7 +66,7 @@ func twinOfList(kind Kind, all []timedItem, n int) (items []Item) {
 }
 
 func newCollector(kind Kind, n int) Collector {
-	c := New(kind).(Collector)
+	c := newAccumulator(kind).(Collector)
 	c.SetLimit(n)
 	return c
 }

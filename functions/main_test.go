@@ -8,3 +8,5 @@ import (
 )
 
 func TestMain(m *testing.M) { os.Exit(testsize.Allocating(m)) }
+
+func newAccumulator(kind Kind) Accumulator { return Make(kind, 1)[0] }

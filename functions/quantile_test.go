@@ -36,7 +36,7 @@ type numpySays struct {
 func TestQuantilesAgainstNumpy(t *testing.T) {
 	compared := 0
 	for _, c := range answerfile.Read[[]numpySays](t, "testdata/quantiles.json.gz") {
-		s := New(Samples).(*samples)
+		s := newAccumulator(Samples).(*samples)
 		s.Add(nil, parseAll(t, c.Values))
 		for method, byShare := range c.Says {
 			for p, says := range byShare {
@@ -92,7 +92,7 @@ func sortedValues(s *samples) (values []float64) {
 // A position that is a whole number gives the value there, whatever p is in binary and however
 // large the neighbours are.
 func TestWholePositions(t *testing.T) {
-	s, n := New(Samples).(*samples), 99
+	s, n := newAccumulator(Samples).(*samples), 99
 	for i := range n {
 		s.Add(nil, []float64{math.Ldexp(1, 10*i)})
 	}

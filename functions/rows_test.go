@@ -14,9 +14,9 @@ import (
 
 // foldRows folds rows in up to four partitions, each cut at random, and merges these.
 func foldRows(r *rand.Rand, kind Kind, rows Rows, ends []int) Accumulator {
-	all, from := New(kind), 0
+	all, from := newAccumulator(kind), 0
 	for _, end := range append(slices.Clone(ends), len(rows.Times)) {
-		a := New(kind).(RowAccumulator)
+		a := newAccumulator(kind).(RowAccumulator)
 		for from < end {
 			to := from + r.IntN(end-from+1)
 			a.AddRows(&Rows{
@@ -118,7 +118,7 @@ func TestStringsAreCopied(t *testing.T) {
 		if f.Text == nil {
 			continue
 		}
-		a, text := New(f.TextKind).(RowAccumulator), []byte("open")
+		a, text := newAccumulator(f.TextKind).(RowAccumulator), []byte("open")
 		a.AddRows(&Rows{Times: []int64{1}, X: []float64{math.NaN()}, Strings: [][]byte{text}, Y: []float64{1}})
 		if copy(text, "shut"); string(f.Text(a)) != "open" {
 			t.Errorf("%s gives %q", f.Name, f.Text(a))

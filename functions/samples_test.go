@@ -13,7 +13,7 @@ import (
 // places that are asked for.
 func TestPlacesAgainstSorting(t *testing.T) {
 	r := rand.New(rand.NewPCG(7, 8))
-	s := New(Samples).(*samples)
+	s := newAccumulator(Samples).(*samples)
 	for _, n := range []int{1, 2, partFrom - 1, partFrom, radixFrom, radixFrom + 1, 250, 1000, testsize.Rounds(3000, 20_000)} {
 		for _, source := range append(sources, func(r *rand.Rand, i int) float64 { return mixture(r)[0] }) {
 			values := make([]float64, n)
@@ -68,7 +68,7 @@ func TestSamplesOfOneMake(t *testing.T) {
 // Samples take little more memory than their values, in whatever steps these come.
 func TestSamplesGrowByLittle(t *testing.T) {
 	for _, step := range []int{1, 7, 100, 250} {
-		s := New(Samples).(*samples)
+		s := newAccumulator(Samples).(*samples)
 		for len(s.keys) < 5000 {
 			s.Add(nil, make([]float64, step))
 			if n := len(s.keys); n > 20 && s.Room() > n+n*3/5 {

@@ -40,7 +40,7 @@ func TestBucketsOfAllMagnitudes(t *testing.T) {
 // of the results.
 func TestSketchesOfPermutations(t *testing.T) {
 	r := rand.New(rand.NewPCG(33, 34))
-	used := New(Sketch).(*sketch)
+	used := newAccumulator(Sketch).(*sketch)
 	for range testsize.Rounds(15, 500) {
 		values := mixture(r)
 		w := window{make([]int64, len(values)), values}
@@ -63,7 +63,7 @@ func TestSketchesOfPermutations(t *testing.T) {
 
 // The memory of a sketch depends on the range of its values, not on their number.
 func TestSketchIsSmall(t *testing.T) {
-	s := New(Sketch).(*sketch)
+	s := newAccumulator(Sketch).(*sketch)
 	for range 100 {
 		_, values := benchmarkInput(1000)
 		for i := range values {

@@ -46,7 +46,7 @@ func TestFunctionsAgainstPython(t *testing.T) {
 		for asked, says := range c.Says {
 			for _, name := range pythonNames[asked].functions {
 				f, _ := Lookup(name)
-				a := New(f.Kind)
+				a := newAccumulator(f.Kind)
 				a.Add(make([]int64, len(values)), values)
 				got, ok := f.Value(a)
 				if ok != (says != nil) {
@@ -88,7 +88,7 @@ func TestTrendsAgainstPython(t *testing.T) {
 		t.Fatalf("%d windows recorded", len(table))
 	}
 	for i, c := range table {
-		overTime, pairs := New(Comoments).(*comoments), New(Comoments).(*comoments)
+		overTime, pairs := newAccumulator(Comoments).(*comoments), newAccumulator(Comoments).(*comoments)
 		overTime.Add(c.Times, parseAll(t, c.X))
 		pairs.AddRows(&Rows{Times: c.Times, X: parseAll(t, c.X), Y: parseAll(t, c.Y)})
 		slope, _ := overTime.slope()

@@ -189,7 +189,7 @@ func TestMaxRateAllowsForRoundedTimes(t *testing.T) {
 // inOneTrack returns the increase of samples that a track gets in the given order, and how many of them it has kept.
 func inOneTrack(l counterLimits, all []sample) (increase float64, kept int) {
 	total := Total{Kind: Counter, End: 1e6 * minuteNS, MaxGap: 1e6 * minuteNS, MaxRate: l.maxRate, Modulus: l.modulus}
-	a := New(Counter).(*track)
+	a := newAccumulator(Counter).(*track)
 	a.maxGap, a.counterLimits = total.MaxGap, l
 	for _, x := range all {
 		a.Add([]int64{x.Time}, []float64{x.Value})

@@ -32,7 +32,7 @@ type Decoder interface {
 	Count() int
 }
 
-// Encode writes the state of a to an Encoder, for a snapshot. a must come from [New] or [Make]. The kind of the
+// Encode writes the state of a to an Encoder, for a snapshot. a must come from [Make]. The kind of the
 // accumulator is not written, and neither are the maximum gap, the maximum rate and the modulus of a [Track].
 func Encode(a Accumulator, to Encoder) { a.(storable).store(coder{to: to}) }
 

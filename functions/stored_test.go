@@ -70,7 +70,7 @@ func feedMessy(a Accumulator, rng *rand.Rand, n int, extreme bool) {
 
 func takesStrings(a Accumulator) bool {
 	for _, f := range table {
-		if (f.Takes == Values || f.Takes == ValueAndNumber) && reflect.TypeOf(New(f.TextKind)) == reflect.TypeOf(a) {
+		if (f.Takes == Values || f.Takes == ValueAndNumber) && reflect.TypeOf(newAccumulator(f.TextKind)) == reflect.TypeOf(a) {
 			return true
 		}
 	}
@@ -99,11 +99,11 @@ func resultsOfKind(kind Kind, a Accumulator) (all []string) {
 
 func TestDecodedAccumulatorsGoOnAlike(t *testing.T) {
 	for kind := range kinds {
-		if _, ok := New(kind).(storable); !ok {
-			t.Fatalf("%T cannot be in a snapshot: give it a method in stored.go", New(kind))
+		if _, ok := newAccumulator(kind).(storable); !ok {
+			t.Fatalf("%T cannot be in a snapshot: give it a method in stored.go", newAccumulator(kind))
 		}
 		for seed := range uint64(testsize.Seeds(8, 600)) {
-			original, decoded := New(kind), New(kind)
+			original, decoded := newAccumulator(kind), newAccumulator(kind)
 			feedMessy(decoded, rand.New(rand.NewPCG(seed, 3)), 5, true) // accumulators are used again
 			decoded.Reset()
 			feedMessy(original, rand.New(rand.NewPCG(seed, 1)), []int{0, 1, 20, 100, 40, 3000}[seed%6], seed%4 == 1)
@@ -133,7 +133,7 @@ func TestStoredAccumulators(t *testing.T) {
 	}
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 	for kind := range kinds {
-		fresh, decoded := New(kind), New(kind)
+		fresh, decoded := newAccumulator(kind), newAccumulator(kind)
 		feedMessy(fresh, rand.New(rand.NewPCG(1, 1)), 12, false)
 		line := strings.Join(storedForm(fresh), " ")
 		if int(kind) >= len(lines) || lines[kind] != line && !slices.Contains(lines[kinds:], line) {

@@ -95,10 +95,7 @@ func Lookup(name string) (Function, bool) {
 	return table[i], true
 }
 
-// New returns an empty accumulator of the given kind.
-func New(kind Kind) Accumulator { return Make(kind, 1)[0] }
-
-// Make returns n empty accumulators of the given kind. It is cheaper than n calls of [New], because it puts them next
+// Make returns n empty accumulators of the given kind. It puts them next
 // to each other in memory and needs only two or three allocations. Any further memory is allocated when values are
 // added. The accumulators may share working memory, so they must not be used concurrently with each other.
 func Make(kind Kind, n int) []Accumulator { return accumulators[kind](n) }

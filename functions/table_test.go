@@ -43,7 +43,7 @@ func TestLookupOfUnknownNames(t *testing.T) {
 func TestEmptyCases(t *testing.T) {
 	one := window{make([]int64, 1), []float64{7}}
 	for _, f := range valued() {
-		v, ok := f.Value(New(f.Kind))
+		v, ok := f.Value(newAccumulator(f.Kind))
 		if ok != (f.Empty == zeroOfNone) || ok && v != 0 {
 			t.Errorf("%s of no values: %v, %v; said to be %s", f.Name, v, ok, f.Empty)
 		}
@@ -59,7 +59,7 @@ func TestTextKinds(t *testing.T) {
 		if f.Takes != Anything && f.Takes != AnythingOrNothing {
 			continue
 		}
-		a, ok := New(f.TextKind).(TextAccumulator)
+		a, ok := newAccumulator(f.TextKind).(TextAccumulator)
 		if !ok {
 			t.Errorf("%s cannot be fed with texts", f.Name)
 			continue

@@ -35,7 +35,7 @@ func drawTraitRows(r *rand.Rand) (rows []traitRow) {
 
 // resultOfRows returns the number that a function gives, which is NaN if there is none, and a text of its whole result.
 func resultOfRows(f Function, rows []traitRow) (number float64, text string) {
-	a := New(f.Kind)
+	a := newAccumulator(f.Kind)
 	if f.Items != nil {
 		a = newCollector(f.Kind, 100)
 	}

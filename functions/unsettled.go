@@ -11,7 +11,8 @@ import (
 // further back. Whether a drop is a reset or a glitch depends on earlier samples, so the first steps may be counted
 // differently without them.
 //
-// values are the first known values of the counter, each different from the one before. last is the index of the last
+// values are the first known values of the counter, each different from the one before. modulus is 0
+// unless the counter wraps around. last is the index of the last
 // value whose step could count differently if earlier samples were known, or 0 if there is none. settled reports that
 // no step after the given values can be affected.
 //
@@ -19,10 +20,7 @@ import (
 // is none. Unsettled follows the rule from all three possibilities until they agree. For a counter with max_rate, the
 // answer is only an estimate: it covers a glitch that has lasted for a while, but not a long run of refused steps or of
 // false readings that keep counting.
-func Unsettled(values []float64) (last int, settled bool) { return UnsettledWrapping(values, 0) }
-
-// UnsettledWrapping is [Unsettled] for a counter with a modulus, which may be 0 for none.
-func UnsettledWrapping(values []float64, modulus float64) (last int, settled bool) {
+func Unsettled(values []float64, modulus float64) (last int, settled bool) {
 	l := counterLimits{modulus: modulus}
 	var states []CounterState
 	for i := 1; i < len(values) && len(states) != 1; i++ {

@@ -30,7 +30,7 @@ func TestSettledStepsNeedNoEarlierSamples(t *testing.T) {
 		values = slices.Compact(values)
 		cut := r.IntN(len(values))
 		known := values[cut:min(cut+8, len(values))]
-		last, settled := Unsettled(known)
+		last, settled := Unsettled(known, 0)
 		whole, part := stepCounts(values, counterLimits{})[cut:], stepCounts(values[cut:], counterLimits{})
 		if settled {
 			settledOnes++

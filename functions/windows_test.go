@@ -145,7 +145,7 @@ func randomTimes(r *rand.Rand, n int) []int64 {
 
 // fold makes an accumulator of a window, and cuts the window at random if r is not nil.
 func fold(r *rand.Rand, kind Kind, w window) Accumulator {
-	a := New(kind)
+	a := newAccumulator(kind)
 	for from, n := 0, len(w.values); from < n; {
 		to := n
 		if r != nil {
@@ -161,7 +161,7 @@ func fold(r *rand.Rand, kind Kind, w window) Accumulator {
 // foldParts makes an accumulator of the window's partitions, which end at ends, merged in order.
 // Each part is cut at random if r is not nil.
 func foldParts(r *rand.Rand, kind Kind, w window, ends []int) Accumulator {
-	a, from := New(kind), 0
+	a, from := newAccumulator(kind), 0
 	for _, to := range ends {
 		a.Merge(fold(r, kind, w.cut(from, to)))
 		from = to

@@ -113,7 +113,7 @@ func TestSettledStepsOfWrappingCounters(t *testing.T) {
 		values = slices.Compact(values)
 		cut := r.IntN(len(values))
 		known := values[cut:min(cut+8, len(values))]
-		last, settled := UnsettledWrapping(known, l.modulus)
+		last, settled := Unsettled(known, l.modulus)
 		whole, part := stepCounts(values, l)[cut:], stepCounts(values[cut:], l)
 		if !settled {
 			whole, part = whole[:len(known)], part[:len(known)]

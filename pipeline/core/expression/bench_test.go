@@ -47,7 +47,7 @@ func benchmark(b *testing.B, source string, o Options, gaps int) {
 
 func prepared(t testing.TB, source string, o Options, rows, gaps int) (*Evaluator, *Input) {
 	t.Helper()
-	tree, err := Parse(source)
+	tree, err := new(Parser).Parse(source)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +106,7 @@ func TestAllocations(t *testing.T) {
 // BenchmarkWindow measures the cost of an expression over aggregates for each
 // window.
 func BenchmarkWindow(b *testing.B) {
-	tree, _, err := ParseAggregates("100 * count_if(x > 3) / count() + max(x) - min(x)")
+	tree, _, err := new(Parser).ParseAggregates("100 * count_if(x > 3) / count() + max(x) - min(x)")
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -20,7 +20,7 @@ func TestIgnoresGroups(t *testing.T) {
 		`(a)|\(b\)|[(c)]|\Q(d)\E`: false,
 		`a|b`:                     false,
 	} {
-		tree, err := Parse("extract(s, `" + pattern + "`)")
+		tree, err := new(Parser).Parse("extract(s, `" + pattern + "`)")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -77,16 +77,6 @@ func (t *Tree) Derive(scope Scope, as Type) (*Checked, error) {
 	return l.result(l.value(t.root), l.typ(t.root)), nil
 }
 
-// CheckRests returns the expression of what the tree's numbers lose of whole numbers, for a caller
-// of Check. It returns nil if they lose it for good, because they are computed.
-func (t *Tree) CheckRests(scope Scope) *Checked {
-	l := t.inferred(scope, Number, false)
-	if len(l.errs) > 0 || !l.keepsRests(t.root) {
-		return nil
-	}
-	return l.result(l.rest(t.root), Number)
-}
-
 // HasParts reports whether the values are those of fields, so that they have a Rest and a Float.
 func (c *Checked) HasParts() bool { return c.parts }
 

@@ -107,7 +107,7 @@ func TestField(t *testing.T) {
 			t.Errorf("%s: %q %t", source, path, ok)
 		}
 	}
-	tree, _, err := ParseAggregates("mean(x)")
+	tree, _, err := new(Parser).ParseAggregates("mean(x)")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func TestField(t *testing.T) {
 // TestCalls checks that equal calls are one, however they are spelt.
 func TestCalls(t *testing.T) {
 	const source = "mean(x)/ mean( x )+max(x)-max(mean(x), 2) + quantile(x+y,1/2) - quantile((x + y), 0.5) + count() + count(x) + quantile(x, .5, 'r7') + sum(a.b[2])"
-	tree, calls, err := ParseAggregates(source)
+	tree, calls, err := new(Parser).ParseAggregates(source)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 
 func digestOf(t *testing.T, text string, derived map[string]string) uint64 {
 	t.Helper()
-	tree, err := Parse(text)
+	tree, err := new(Parser).Parse(text)
 	if err != nil {
 		t.Fatal(err)
 	}

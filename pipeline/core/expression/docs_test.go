@@ -61,7 +61,7 @@ func TestDocsExamples(t *testing.T) {
 	block, _, _ = strings.Cut(block, "```")
 	for line := range strings.Lines(block) {
 		example, _, _ := strings.Cut(line, "  #")
-		if _, err := Parse(strings.TrimSpace(example)); err != nil {
+		if _, err := new(Parser).Parse(strings.TrimSpace(example)); err != nil {
 			t.Errorf("%s: %v", example, err)
 		}
 	}

@@ -75,7 +75,7 @@ func ordering(operator string, a, b int64) bool {
 // ofLongs evaluates a condition over fields that are longs. The field gone is missing.
 func ofLongs(t *testing.T, source string, longs map[string]int64, vm bool) float64 {
 	t.Helper()
-	tree, err := Parse(source)
+	tree, err := new(Parser).Parse(source)
 	if err != nil {
 		t.Fatalf("%s: %v", source, err)
 	}
@@ -107,11 +107,11 @@ func TestRestsOfExpressions(t *testing.T) {
 		"gone ?? 9007199254740993": 1, "gone ?? -9223372036854775807": 1,
 		"a + 0": 0, "a > 0 ? a : nil": functions.Rest[int64](a), "floor(a)": 0, "$partition": 0, "5": 0, "a == 1": 0,
 	} {
-		tree, err := Parse(source)
+		tree, err := new(Parser).Parse(source)
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := tree.CheckRests(nil)
+		c := tree.checkRests(nil)
 		if c == nil || want == 0 {
 			if c != nil || want != 0 {
 				t.Errorf("%s: got %v, want the rest %v", source, c, want)
@@ -144,7 +144,7 @@ func TestConstantsWithAnExponent(t *testing.T) {
 		"u == 17293822569102704641.5": 0,
 	} {
 		for _, vm := range []bool{false, true} {
-			tree, err := Parse(source)
+			tree, err := new(Parser).Parse(source)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -169,7 +169,7 @@ func TestRestsAreReadWhereNeeded(t *testing.T) {
 		"a == \"x\" && b == c": "b c", "lower(a) == b": "", "a == 1 && a != 1661382530015060001": "a", "a == $partition": "",
 	} {
 		source = strings.ReplaceAll(strings.ReplaceAll(source, "a ?? 1", "(a ?? 1)"), "b ?? 1", "(b ?? 1)")
-		tree, err := Parse(source)
+		tree, err := new(Parser).Parse(source)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -197,7 +197,7 @@ func TestConstantsThatNoDoubleHolds(t *testing.T) {
 	for _, source := range []string{
 		"a + " + id + ".0 > 0", "a + " + id + " > 0", "derived == " + id, "a % 10 == " + id, "floor(a) in [3, " + id + "]", "$partition != -" + id, "a > 0 ? " + id + " : a", id,
 	} {
-		tree, err := Parse(source)
+		tree, err := new(Parser).Parse(source)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -217,7 +217,7 @@ func TestConstantsWhoseRestsAreKept(t *testing.T) {
 		"a ?? 9223372036854775807": true, "-(a ?? 9223372036854775807)": true, "(a ?? 9223372036854775807) + 1": false,
 		"9223372036854775807": false, "(a ?? 9223372036854775807) > 0": true, "a > 0 ? a : 9223372036854775807": true,
 	} {
-		tree, err := Parse(source)
+		tree, err := new(Parser).Parse(source)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -229,7 +229,7 @@ func TestConstantsWhoseRestsAreKept(t *testing.T) {
 
 // TestConstantsKeepTheirDigits checks that calls that differ only beyond a double are two.
 func TestConstantsKeepTheirDigits(t *testing.T) {
-	_, calls, err := ParseAggregates("count_if(a == 1661382530015060001) - count_if(a == 1661382530015060002) + count_if(a in [-1661382530015060001])")
+	_, calls, err := new(Parser).ParseAggregates("count_if(a == 1661382530015060001) - count_if(a == 1661382530015060002) + count_if(a in [-1661382530015060001])")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -241,4 +241,14 @@ func TestConstantsKeepTheirDigits(t *testing.T) {
 	if !slices.Equal(keys, want) {
 		t.Errorf("got %q, want %q", keys, want)
 	}
+}
+
+// checkRests returns the expression of what the tree's numbers lose of whole numbers.
+// It returns nil if they lose it for good, because they are computed.
+func (t *Tree) checkRests(scope Scope) *Checked {
+	l := t.inferred(scope, Number, false)
+	if len(l.errs) > 0 || !l.keepsRests(t.root) {
+		return nil
+	}
+	return l.result(l.rest(t.root), Number)
 }

@@ -1,7 +1,7 @@
 // Package expression implements the expression language of specs, which is used in where, derive and aggregates. The
 // planner parses an expression, checks its types and compiles it, and the core then evaluates it over columns of rows:
 //
-//	Parse or ParseAggregates -> Tree -> Tree.Infer -> Checked -> Checked.Compile -> Expression
+//	Parser.Parse or ParseAggregates -> Tree -> Tree.Infer -> Checked -> Checked.Compile -> Expression
 //	Expression.NewEvaluator -> Evaluator.Numbers or Evaluator.Texts -> one value for each row
 //
 // # The language

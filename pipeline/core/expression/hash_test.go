@@ -37,7 +37,7 @@ func TestHashNeverChanges(t *testing.T) {
 		`"a", "bc"`:           5579580286477922,
 		`"a", 0/0, true`:      3460435798040179,
 	} {
-		tree, err := Parse("hash(" + argument + ")")
+		tree, err := new(Parser).Parse("hash(" + argument + ")")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -17,15 +17,6 @@ const (
 	maxNodes = exprsyntax.MaxNodes
 )
 
-// Parse reads an expression over one record, as in where and derive. It finds the
-// mistakes that do not depend on types.
-func Parse(src string) (*Tree, error) { return Parser{}.Parse(src) }
-
-// ParseAggregates reads an expression over aggregates. Each call is replaced by a
-// read of its result. Equal calls are one Call. The calls are in the order of the
-// source.
-func ParseAggregates(src string) (*Tree, []*Call, error) { return Parser{}.ParseAggregates(src) }
-
 // Parser reads expressions that are evaluated in a time zone.
 type Parser struct {
 	Zone string // the name of the zone in which hour and its like are, unless they name one; "": UTC
@@ -33,13 +24,14 @@ type Parser struct {
 	ClockOf func(zone string) (iter.Seq2[int64, int64], error)
 }
 
-// Parse is the function Parse in the parser's zone.
+// Parse reads an expression over one record, as in where and derive. It finds the mistakes that do not depend on types.
 func (p Parser) Parse(src string) (*Tree, error) {
 	tree, _, err := p.read(src, inRecord)
 	return tree, err
 }
 
-// ParseAggregates is the function ParseAggregates in the parser's zone.
+// ParseAggregates reads an expression over aggregates. Each call is replaced by a read of its result. Equal calls are one
+// Call. The calls are in the order of the source.
 func (p Parser) ParseAggregates(src string) (*Tree, []*Call, error) {
 	return p.read(src, overAggregates)
 }

@@ -27,7 +27,7 @@ func floatCell(x float32) cellOf  { return cellOf{stream.AppendKeyNumber(nil, fl
 // evaluateOn returns a float64 or a []byte: the value of an expression whose only field is x.
 func evaluateOn(t *testing.T, source string, x cellOf) any {
 	t.Helper()
-	tree, err := Parse(source)
+	tree, err := new(Parser).Parse(source)
 	if err != nil {
 		t.Fatalf("%s: %v", source, err)
 	}

@@ -34,12 +34,12 @@ func TestRoundOfAggregatedValues(t *testing.T) {
 	f := func(source string, x, inRecord, aggregated float64) {
 		t.Helper()
 		ofField := fmt.Sprintf(source, "x")
-		record, _ := Parse(ofField)
+		record, _ := new(Parser).Parse(ofField)
 		expectNumber(t, record, x, inRecord)
-		_, calls, _ := ParseAggregates("sum(" + ofField + ")")
+		_, calls, _ := new(Parser).ParseAggregates("sum(" + ofField + ")")
 		expectNumber(t, calls[0].Arg, x, inRecord)
 
-		total, _, _ := ParseAggregates(fmt.Sprintf(source, "sum(x)"))
+		total, _, _ := new(Parser).ParseAggregates(fmt.Sprintf(source, "sum(x)"))
 		expectNumber(t, total, x, aggregated)
 		result, _ := Parser{}.ParseResults(ofField)
 		expectNumber(t, result, x, aggregated)
@@ -80,7 +80,7 @@ func TestRoundOfAggregatedValues(t *testing.T) {
 // TestRoundOfProductsEqualsIntegerArithmetic prices quantities in thousandths, so that at least a tenth of the bills are ties.
 func TestRoundOfProductsEqualsIntegerArithmetic(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	tree, _, _ := ParseAggregates("round(sum(x), 2)")
+	tree, _, _ := new(Parser).ParseAggregates("round(sum(x), 2)")
 	for range testsize.Rounds(1000, 50_000) {
 		quantity := r.Int64N(1 << r.IntN(24))
 		thousandths := r.Int64N(10_000)

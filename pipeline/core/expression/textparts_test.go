@@ -12,7 +12,7 @@ const missingText = "(missing)"
 // evaluateOnText returns the value of an expression, as text, for a record whose fields all hold s.
 func evaluateOnText(t *testing.T, source string, s []byte, stamp float64, o Options) string {
 	t.Helper()
-	tree, err := Parse(source)
+	tree, err := new(Parser).Parse(source)
 	if err != nil {
 		t.Fatalf("%s: %v", source, err)
 	}

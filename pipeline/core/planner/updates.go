@@ -49,11 +49,6 @@ func (p *Plan) Encoding() uint32 {
 	return checkpoint.Fingerprint{}.ResultVersion(p.Spec.Sink)
 }
 
-// AllowsRevise reports whether updates.revise could be added to the spec.
-func (p *Plan) AllowsRevise() bool {
-	return p.Spec.Window.Kind() == spec.KindClock && !p.Carries && !p.LeavesOutResults()
-}
-
 func (p *Plan) checkUpdates() spec.Errors {
 	if !p.Spec.Updates.Enabled() {
 		return nil

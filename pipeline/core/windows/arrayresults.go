@@ -200,7 +200,7 @@ func (em *emitter) readTile(first, n int) {
 	usesFew := em.few != nil && !ar.anyFolded
 	if usesFew {
 		ar.fillTable(first, n)
-		em.few.ComputeParts(ar.tile, ar.table, ar.partRows, n, n)
+		em.few.Compute(ar.tile, ar.table, ar.partRows, n, n)
 	}
 	for i := range n {
 		if !usesFew || em.needsAccumulators(i) {

@@ -185,7 +185,7 @@ func (bs *Beginnings) doubtsOf(trails []*trail) []Doubt {
 
 		// lastDoubtful is the last plateau whose step could count differently, or 0 if there is none. settled says that
 		// no step after these plateaus can be affected. The first change is at the start of plateau 1.
-		lastDoubtful, settled := functions.UnsettledWrapping(t.values(), t.modulus)
+		lastDoubtful, settled := functions.Unsettled(t.values(), t.modulus)
 		switch {
 		case !settled && len(t.plateaus) == maxPlateaus:
 			// The counter flaps, and the trail is full, so it does not show when that ends.

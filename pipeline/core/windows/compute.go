@@ -134,7 +134,7 @@ func (em *emitter) readFew(dst []float64, fields []stream.Field) int {
 		n++
 	}
 	// g.rows has one record after the other, each of stride values. So a field's values are that far apart.
-	em.few.ComputeParts(dst, g.rows[firstInput:], em.merged.parts, g.stride, n)
+	em.few.Compute(dst, g.rows[firstInput:], em.merged.parts, g.stride, n)
 
 	for i := range n {
 		if em.needsAccumulators(i) {

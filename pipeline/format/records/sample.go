@@ -267,39 +267,3 @@ func (s Sample) Known() (paths []string) {
 	}
 	return paths
 }
-
-// NumbersAsTexts returns the fields of some samples that hold numbers as strings and are not aggregated.
-//
-// Deprecated: WatchNumbers logs all numbers that are not aggregated.
-func (s *Serde) NumbersAsTexts(source int, samples []planner.Schema) []string {
-	return s.omitted(source, samples, func(l stream.Leaf) bool { return l.Kind == stream.LeafQuoted })
-}
-
-// InnerNumbers returns the paths of some numbers in the objects and arrays of the
-// samples, if otherwise no field would be aggregated.
-//
-// Deprecated: WatchNumbers logs all numbers that are not aggregated.
-func (s *Serde) InnerNumbers(source int, samples []planner.Schema) []string {
-	var all []planner.Numbers
-	for _, from := range samples {
-		all = append(all, from.(Sample))
-	}
-	if len(s.plan.Taken(source, all...)) > 0 {
-		return nil
-	}
-	paths := s.omitted(source, samples, func(l stream.Leaf) bool { return l.Kind == stream.LeafPlain && len(l.Steps) > 1 })
-	return paths[:min(len(paths), mostOffered)]
-}
-
-// omitted returns the paths of some leaves of samples, if they are not aggregated.
-func (s *Serde) omitted(source int, samples []planner.Schema, some func(stream.Leaf) bool) (paths []string) {
-	c := s.plan.NewCoverage(source)
-	for _, from := range samples {
-		c.Add(slices.DeleteFunc(from.(Sample).leaves(), func(l stream.Leaf) bool { return !some(l) }), nil)
-	}
-	for _, o := range c.News() {
-		paths = append(paths, o.Paths...)
-	}
-	slices.Sort(paths)
-	return paths
-}

@@ -27,7 +27,7 @@ func BenchmarkScan(b *testing.B) {
 		records[i] = append(record, '}')
 		size += len(records[i])
 	}
-	s := New(paths, nil)
+	s := Envelope{}.New(paths, nil)
 	b.ReportAllocs()
 	b.SetBytes(int64(size / len(records)))
 	for i := 0; b.Loop(); i = (i + 1) % len(records) {

@@ -13,7 +13,7 @@ import (
 // text.
 func TestNumbers(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	s := New([]string{"a"}, nil)
+	s := Envelope{}.New([]string{"a"}, nil)
 	check := func(text string) {
 		t.Helper()
 		want, err := strconv.ParseFloat(text, 64)

@@ -7,7 +7,7 @@ import (
 
 // The members of a skipped object are remembered, but only a few if its keys are ids.
 func TestSkippedObjectsTakeLittleMemory(t *testing.T) {
-	s := New([]string{"a"}, nil)
+	s := Envelope{}.New([]string{"a"}, nil)
 	for i := range 1000 {
 		values, err := s.Scan(fmt.Appendf(nil, `{"same":{"a":-%d,"b":{"a":[]}},"ids":{"a%[1]d":{"a":1}},"a":%[1]d}`, i))
 		if err != nil || values[0].Integer != int64(i) {

@@ -76,12 +76,6 @@ type Scanner struct {
 	err error // the first; nothing is read after it
 }
 
-// New makes the scanner of some paths: a, a.b, wave[3], wave[3].x. A path also matches the
-// key that is spelt like it, so a.b is found in {"a":{"b":1}} and in {"a.b":1}.
-//
-// open says which other numbers News lists; nil: none.
-func New(paths []string, open Open) *Scanner { return Envelope{}.New(paths, open) }
-
 // Envelope says where paths begin in records that wrap others.
 type Envelope struct {
 	Within string       // the path of the object; "": the record itself
@@ -102,7 +96,8 @@ type Wider struct {
 	Quoted func(path string, inner bool) string
 }
 
-// New is like the function New.
+// New makes the scanner of some paths, such as a, a.b and wave[3].x. A path also matches the key that is spelt like it, so
+// a.b is found in {"a":{"b":1}} and in {"a.b":1}. open says which other numbers News lists, and is nil for none.
 func (e Envelope) New(paths []string, open Open) *Scanner {
 	s := &Scanner{root: want{at: nowhere, nest: true}, open: open, wider: e.Wider, values: make([]Value, len(paths))}
 	s.base = s.root.trail(e.Within)

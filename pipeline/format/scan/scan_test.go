@@ -164,7 +164,7 @@ func check(record []byte, got Value, want any) error {
 // TestScan compares the values of random records with those of encoding/json.
 func TestScan(t *testing.T) {
 	a := &author{Rand: rand.New(rand.NewPCG(1, 2))}
-	s := New(paths, nil)
+	s := Envelope{}.New(paths, nil)
 	for range testsize.Rounds(5000, 500_000) {
 		record := a.record()
 		values, err := s.Scan(record)
@@ -189,7 +189,7 @@ func TestScan(t *testing.T) {
 // one only if encoding/json does.
 func TestDamaged(t *testing.T) {
 	a := &author{Rand: rand.New(rand.NewPCG(3, 4))}
-	s := New(paths, nil)
+	s := Envelope{}.New(paths, nil)
 	var sound [300][]byte
 	for i := range sound {
 		sound[i] = a.record()
@@ -231,7 +231,7 @@ func (a *author) damage(b []byte) []byte {
 
 // TestMistakes checks that an error names the byte and what was expected there.
 func TestMistakes(t *testing.T) {
-	s := New([]string{"a"}, nil)
+	s := Envelope{}.New([]string{"a"}, nil)
 	for record, want := range map[string]string{
 		``:                                  "invalid JSON at byte 0 of 0: found the end, expected {, which begins an object",
 		`[1]`:                               `invalid JSON at byte 0 of 3: found "[", expected {, which begins an object`,
@@ -262,7 +262,7 @@ func TestMistakes(t *testing.T) {
 
 // TestWords checks that NaN and infinity are missing, in all common spellings.
 func TestWords(t *testing.T) {
-	s := New([]string{"a", "b"}, nil)
+	s := Envelope{}.New([]string{"a", "b"}, nil)
 	for _, word := range strings.Fields("NaN -NaN nan -nan NAN Infinity +Infinity -Infinity inf -inf INF Inf +Inf -Inf -∞ -nan(ind) 1.#INF00 -1.#IND 1.#QNAN0") {
 		record := `{"a":` + word + `,"b":2,"c":[` + word + ` ],"nan":"\" inf"}`
 		values, err := s.Scan([]byte(record))
@@ -285,7 +285,7 @@ func TestWords(t *testing.T) {
 
 // TestKeysWithPoints checks that a path also matches the key that is spelt like it.
 func TestKeysWithPoints(t *testing.T) {
-	s := New([]string{"cpu.load", "PM2.5", "a.b.c"}, nil)
+	s := Envelope{}.New([]string{"cpu.load", "PM2.5", "a.b.c"}, nil)
 	for _, record := range []string{
 		`{"cpu.load":1,"PM2.5":2,"a":{"b":{"c":3}}}`,
 		`{"cpu":{"load":1},"PM2.5":2,"a":{"b.c":3}}`,
@@ -300,7 +300,7 @@ func TestKeysWithPoints(t *testing.T) {
 
 // TestEmptyKey checks that the path of an empty key is not taken for that of its object.
 func TestEmptyKey(t *testing.T) {
-	s := New([]string{"x", "x."}, nil)
+	s := Envelope{}.New([]string{"x", "x."}, nil)
 	for record, want := range map[string][2]int64{`{"x":7}`: {7, 0}, `{"x":{"":1}}`: {0, 1}} {
 		values, err := s.Scan([]byte(record))
 		if err != nil || values[0].Integer != want[0] || values[1].Integer != want[1] {
@@ -312,7 +312,7 @@ func TestEmptyKey(t *testing.T) {
 // TestNews checks that News lists an open key if, and only if, its value is a
 // number.
 func TestNews(t *testing.T) {
-	s := New([]string{"known", "named"}, func(path string, inner bool) (number, inside bool) {
+	s := Envelope{}.New([]string{"known", "named"}, func(path string, inner bool) (number, inside bool) {
 		return path != "known" && path != "closed" && (!inner || path == "in.x" || path == "in.a.b"), path == "in" || path == "in.a"
 	})
 	for record, want := range map[string]string{
@@ -335,7 +335,7 @@ func TestNews(t *testing.T) {
 // TestFullMemory checks that records whose keys keep changing are read correctly,
 // in bounded memory.
 func TestFullMemory(t *testing.T) {
-	s := New([]string{"last"}, func(string, bool) (number, inside bool) { return false, false })
+	s := Envelope{}.New([]string{"last"}, func(string, bool) (number, inside bool) { return false, false })
 	for i := range 50_000 {
 		record := fmt.Appendf(nil, `{"key-%060d":1,"last":%d}`, i, i)
 		values, err := s.Scan(record)
@@ -350,7 +350,7 @@ func TestFullMemory(t *testing.T) {
 
 // TestNewsWhenFull checks that News is complete when the memory is full.
 func TestNewsWhenFull(t *testing.T) {
-	s := New(nil, func(string, bool) (number, inside bool) { return true, false })
+	s := Envelope{}.New(nil, func(string, bool) (number, inside bool) { return true, false })
 	for i := range 20_000 {
 		key := fmt.Sprintf("key-%0100d", i)
 		if _, err := s.Scan(fmt.Appendf(nil, `{%q:"x"}`, key)); err != nil || len(s.News()) > 0 {
@@ -371,7 +371,7 @@ func TestAnyOrder(t *testing.T) {
 		paths = append(paths, fmt.Sprintf("value%d", i))
 		members = append(members, fmt.Sprintf(`"value%d":%d`, i, i), fmt.Sprintf(`"text%d":"x"`, i))
 	}
-	s := New(paths, func(string, bool) (number, inside bool) { return true, false })
+	s := Envelope{}.New(paths, func(string, bool) (number, inside bool) { return true, false })
 	var records [500][]byte
 	for i := range records {
 		r.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
@@ -394,7 +394,7 @@ func TestAnyOrder(t *testing.T) {
 
 func TestNoAllocations(t *testing.T) {
 	a := &author{Rand: rand.New(rand.NewPCG(5, 6))}
-	s := New(paths, func(string, bool) (number, inside bool) { return true, false })
+	s := Envelope{}.New(paths, func(string, bool) (number, inside bool) { return true, false })
 	record := a.record()
 	for i := 0; len(record) < 200; i++ {
 		record = a.record()
@@ -425,7 +425,7 @@ func FuzzScan(f *testing.F) {
 	f.Fuzz(func(t *testing.T, record []byte) {
 		trimmed := bytes.TrimLeft(record, " \n\t\r")
 		want := len(trimmed) > 0 && trimmed[0] == '{' && json.Valid(nonfinite.Strict(record))
-		s := New(paths, func(string, bool) (number, inside bool) { return true, false })
+		s := Envelope{}.New(paths, func(string, bool) (number, inside bool) { return true, false })
 		around := Envelope{Within: "w[1].in"}.New(paths, func(string, bool) (number, inside bool) { return true, false })
 		unpredicted := outcome(s, record)
 		if predicted := outcome(s, record); predicted != unpredicted {
