@@ -23,8 +23,8 @@ type Member struct {
 	Owned      []stream.Partition // that it holds from an earlier assignment
 	Generation int32              // of that assignment
 	Counts     map[string]int32   // partitions of each topic as the last leader saw them
-	Version    string             // of the pipeline: what it computes; "" if the member does not send it
-	Loaded     int64              // when its process loaded that version, ns; 0 if the member does not send it
+	Version    string             // of the pipeline: what it computes
+	Loaded     int64              // when its process loaded that version, ns
 	Worker     string             // its process: the same in the groups of all pipelines
 	Rank       int                // which of the members comes first if the load cannot be even: the lowest
 }

@@ -125,14 +125,13 @@ func TestBalanceTopicGoesOnlyToWhoAnnouncedIt(t *testing.T) {
 }
 
 // If members have two versions, those with the one that was loaded last get everything, once the
-// others have given it up. A member that sends no version counts as the oldest.
+// others have given it up.
 func TestBalanceVersions(t *testing.T) {
 	counts := map[string]int32{"a0": 2, "b0": 2, "c0": 1}
 	all := []stream.Partition{{Topic: "a0", ID: 0}, {Topic: "a0", ID: 1}, {Topic: "b0", ID: 0}, {Topic: "b0", ID: 1}}
 	for name, versions := range map[string][2]Member{
-		"loaded later":        {{Version: "x", Loaded: 1}, {Version: "y", Loaded: 2}},
-		"of an older release": {{}, {Version: "y", Loaded: 2}},
-		"at one time":         {{Version: "x", Loaded: 2}, {Version: "y", Loaded: 2}},
+		"loaded later": {{Version: "x", Loaded: 1}, {Version: "y", Loaded: 2}},
+		"at one time":  {{Version: "x", Loaded: 2}, {Version: "y", Loaded: 2}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			old, fresh := versions[0], versions[1]

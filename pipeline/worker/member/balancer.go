@@ -1,7 +1,6 @@
 package member
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -82,8 +81,7 @@ func (b *balancer) JoinGroupMetadata(interests []string, current map[string][]in
 	metadata.Version = 3 // It has the owned partitions and the generation, which version 0 lacks.
 	metadata.Topics = slices.Sorted(slices.Values(interests))
 	metadata.Generation = generation
-	// Many counts are sent compressed. A leader of the first release cannot read those, and goes without them.
-	metadata.UserData = data.encodePacked()
+	metadata.UserData = data.encode()
 	for _, id := range owned { // They are sorted, so the partitions of a topic come in a row.
 		last := len(metadata.OwnedPartitions) - 1
 		if last >= 0 && metadata.OwnedPartitions[last].Topic == id.Topic {
@@ -154,12 +152,10 @@ func (b *balancer) decide(group *kgo.ConsumerBalancer, counts map[string]int32) 
 	var roster []string
 	var errs []error
 	joinBytes := 0
-	readsPacked := map[string]bool{}
 	group.EachMember(func(joined *kmsg.JoinGroupResponseMember, metadata *kmsg.ConsumerMemberMetadata) {
 		data, err := decodeUserData(metadata.UserData)
 		errs = append(errs, err)
 		joinBytes += len(joined.ProtocolMetadata)
-		readsPacked[joined.MemberID] = data.Unpacks
 		if data.SignsOff {
 			roster = append(roster, data.Worker)
 		}
@@ -175,8 +171,7 @@ func (b *balancer) decide(group *kgo.ConsumerBalancer, counts map[string]int32) 
 			Generation: metadata.Generation,
 			Counts:     data.Counts,
 			Loaded:     data.Loaded,
-			// The first release sends no instance name, so the time at which it loaded its spec stands for the process.
-			Worker: cmp.Or(data.Worker, fmt.Sprint(data.Loaded)),
+			Worker:     data.Worker,
 		})
 	})
 	// A member whose user data is not ours must not silently get partitions, so the rebalance fails.
@@ -193,7 +188,6 @@ func (b *balancer) decide(group *kgo.ConsumerBalancer, counts map[string]int32) 
 	return &leaderDecision{
 		Assignment:    decided,
 		activeVersion: versionsByName[decided.Version],
-		readsPacked:   readsPacked,
 		roster:        roster,
 		joinBytes:     joinBytes,
 		onLargeGroup:  b.onLargeGroup,
@@ -206,7 +200,6 @@ type leaderDecision struct {
 	assign.Assignment
 	activeVersion version
 	roster        []string        // the instance names of the members that sign off
-	readsPacked   map[string]bool // by member id: whether the member can read compressed counts
 	joinBytes     int             // the size of the metadata that all members have sent
 	onLargeGroup  func(bytes int) // as in balancer
 	onMessage     func(bytes int) // as in balancer
@@ -222,19 +215,14 @@ func (d *leaderDecision) IntoSyncAssignment() []kmsg.SyncGroupRequestGroupAssign
 	if len(d.roster) <= maxRoster {
 		data.Roster = d.roster
 	}
-	// The packed form compresses the counts if there are many. Members of the first release read only the plain one.
-	plain := data.encodePlain()
-	packed := data.encodePacked()
+	encoded := data.encode()
 
 	groupBytes := d.joinBytes
 	var messages []kmsg.SyncGroupRequestGroupAssignment
 	for memberID, ids := range d.Members { // ids are the partitions that the member gets.
 		assigned := kmsg.NewConsumerMemberAssignment()
 		assigned.Version = 1
-		assigned.UserData = plain
-		if d.readsPacked[memberID] {
-			assigned.UserData = packed
-		}
+		assigned.UserData = encoded
 		byTopic := map[string][]int32{}
 		for _, id := range ids {
 			byTopic[id.Topic] = append(byTopic[id.Topic], id.ID)

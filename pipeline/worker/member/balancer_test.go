@@ -111,8 +111,7 @@ func TestBalancerRefusesForeignUserData(t *testing.T) {
 	}
 }
 
-// With many topics, members and the leader tell each other little more than the topics' names. A
-// member of the first release gets the counts as it reads them.
+// With many topics, members and the leader tell each other little more than the topics' names.
 func TestLargeGroup(t *testing.T) {
 	var topics []string
 	names, counts := 0, map[string]int32{}
@@ -125,17 +124,9 @@ func TestLargeGroup(t *testing.T) {
 	m2, b2, _ := member("2", topics, nil)
 	b1.counts, b2.counts = counts, counts
 	m1.ProtocolMetadata, m2.ProtocolMetadata = b1.JoinGroupMetadata(topics, nil, 1), b2.JoinGroupMetadata(topics, nil, 1)
-	m3 := m2
-	m3.MemberID = "3"
-	var md kmsg.ConsumerMemberMetadata
-	if err := md.ReadFrom(m3.ProtocolMetadata); err != nil {
-		t.Fatal(err)
-	}
-	md.UserData = []byte("{}")
-	m3.ProtocolMetadata = md.AppendTo(nil)
 	told := 0
 	b1.onLargeGroup = func(bytes int) { told = bytes }
-	leader, _, err := b1.MemberBalancer([]kmsg.JoinGroupResponseMember{m1, m2, m3})
+	leader, _, err := b1.MemberBalancer([]kmsg.JoinGroupResponseMember{m1, m2})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +135,7 @@ func TestLargeGroup(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, s := range assigned.IntoSyncAssignment() {
-		b := map[string]*balancer{"1": b1, "2": b2, "3": b2}[s.MemberID]
+		b := map[string]*balancer{"1": b1, "2": b2}[s.MemberID]
 		b.counts = nil
 		if _, err := b.ParseSyncAssignment(s.MemberAssignment); err != nil || len(b.counts) != len(topics) {
 			t.Errorf("member %s knows %d counts, %v", s.MemberID, len(b.counts), err)
@@ -153,12 +144,15 @@ func TestLargeGroup(t *testing.T) {
 		if err := a.ReadFrom(s.MemberAssignment); err != nil {
 			t.Fatal(err)
 		}
-		if plain := a.UserData[2] == 'c'; plain != (s.MemberID == "3") {
-			t.Errorf("member %s gets %.40s", s.MemberID, a.UserData)
+		if len(a.UserData) > names/4 {
+			t.Errorf("member %s gets %d bytes: %.40s", s.MemberID, len(a.UserData), a.UserData)
 		}
 	}
 	if n := len(m1.ProtocolMetadata); n > names*5/4 {
 		t.Errorf("a member tells %d bytes, and the names have %d", n, names)
+	}
+	if !strings.Contains(string(m1.ProtocolMetadata), `"unpacks":true`) {
+		t.Error("a leader of 0.9.0 would not compress the counts")
 	}
 	if told != 0 {
 		t.Errorf("%d bytes are called too many", told)

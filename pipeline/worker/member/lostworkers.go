@@ -23,7 +23,7 @@ import (
 //  3. That of b is Empty, so b has shut down cleanly. That of c is CompleteCommit or Ongoing, so c is reported.
 //
 // In doubt, nothing is reported. That covers a worker that has committed nothing or whose last transaction was aborted,
-// workers and leaders of earlier releases, and brokers before Kafka 3.0, which cannot describe transactions.
+// and brokers before Kafka 3.0, which cannot describe transactions.
 
 // maxRoster is the size of the largest roster that is sent. Every member gets a copy, and brokers limit the total.
 const maxRoster = 64

@@ -7,9 +7,8 @@ import (
 )
 
 // This file encodes what the members of a group and its leader tell each other in a rebalance, in the user data of
-// Kafka's consumer protocol. Workers of different releases share a group during an upgrade, so all of them must be
-// able to parse the JSON. The first release ignores compressed counts. A joining member sends them all the same, since
-// it does not know who will lead, while the leader sends them only to members that have set Unpacks.
+// Kafka's consumer protocol. Workers of two successive releases share a group during an upgrade, so both must be able to
+// parse the JSON.
 
 // userData is sent in both directions. A member sends all fields but Moving and Roster when it joins. The leader
 // answers each member with those two, with the counts, and with the version of the pipeline that gets the partitions.
@@ -19,10 +18,10 @@ type userData struct {
 	Loaded  int64            `json:"loaded,omitempty"`  // when the member loaded that version, in ns since the epoch
 	Worker  string           `json:"worker,omitempty"`  // the instance name of the member's process
 	Packed  []byte           `json:"packed,omitempty"`  // the JSON of Counts, compressed; it is sent instead of Counts
-	Unpacks bool             `json:"unpacks,omitempty"` // the member can read Packed, which the first release cannot
-	Moving  bool             `json:"moving,omitempty"`  // see engine.Synced; the first four releases ignore it
+	Unpacks bool             `json:"unpacks,omitempty"` // always set; without it, a leader of 0.9.0 does not compress the counts
+	Moving  bool             `json:"moving,omitempty"`  // see engine.Synced
 
-	// Earlier releases neither send nor read these two; see lostworkers.go.
+	// lostworkers.go explains these two.
 	SignsOff bool     `json:"signs_off,omitempty"` // the member signs off before it leaves the group
 	Roster   []string `json:"roster,omitempty"`    // the instance names of all members that do so
 }
@@ -30,15 +29,9 @@ type userData struct {
 // packAboveBytes is the size of the counts' JSON up to which compressing it is not worthwhile.
 const packAboveBytes = 4096
 
-// encodePlain returns the JSON in the form that every release reads.
-func (d userData) encodePlain() []byte {
-	text, _ := json.Marshal(d) // These types always marshal.
-	return text
-}
-
-// encodePacked returns the JSON with the counts compressed, if there are many. That keeps a group with thousands of
-// topics within the size that brokers accept.
-func (d userData) encodePacked() []byte {
+// encode returns the JSON, with the counts compressed if there are many. That keeps a group with thousands of topics
+// within the size that brokers accept.
+func (d userData) encode() []byte {
 	counts, _ := json.Marshal(d.Counts) // A map of numbers always marshals.
 	if len(counts) > packAboveBytes {
 		// None of these calls can fail: the level is valid, and a buffer accepts everything.
@@ -49,7 +42,8 @@ func (d userData) encodePacked() []byte {
 		d.Counts = nil
 		d.Packed = packed.Bytes()
 	}
-	return d.encodePlain()
+	text, _ := json.Marshal(d) // These types always marshal.
+	return text
 }
 
 // decodeUserData reads either form, and returns the counts in Counts. Empty text gives empty user data.

@@ -14,13 +14,12 @@ import (
 // and the other members stand by.
 //
 // A version has two parts. The fingerprint is a hash of everything in the spec that changes results. The settings are
-// hashes of what is read, and of where and how results are written. The first releases of aggrun know only the
-// fingerprint.
+// hashes of what is read, and of where and how results are written.
 
 // version is how members tell each other which spec they have.
 type version struct {
-	Version  string   `json:"version,omitempty"`  // the fingerprint; "" from a leader that knows no versions
-	Settings []uint32 `json:"settings,omitempty"` // nil from the first releases
+	Version  string   `json:"version,omitempty"` // the fingerprint
+	Settings []uint32 `json:"settings,omitempty"`
 }
 
 // version returns the version that this process runs.
@@ -40,28 +39,9 @@ func (v version) settings() checkpoint.Settings {
 // nameVersions sets the Version of each member to a name that is the same for members with the same version, and
 // returns the versions by name. versions[i] is what members[i] has sent. The leader calls it before assign.Balance,
 // which compares versions only by these names.
-//
-// A member that sends no settings is assumed to have those of the most recently loaded member with the same
-// fingerprint. That way, workers of two releases share the work during an upgrade.
 func nameVersions(members []assign.Member, versions []version) map[string]version {
-	// By fingerprint, the index of the most recently loaded member that has sent settings.
-	newestWithSettings := map[string]int{}
-	for i, v := range versions {
-		if v.Settings == nil {
-			continue
-		}
-		newest, found := newestWithSettings[v.Version]
-		if !found || members[i].Loaded > members[newest].Loaded {
-			newestWithSettings[v.Version] = i
-		}
-	}
-
 	byName := map[string]version{}
 	for i, v := range versions {
-		newest, found := newestWithSettings[v.Version]
-		if found && v.Settings == nil {
-			v = versions[newest]
-		}
 		name := fmt.Sprint(v.Version, v.settings())
 		members[i].Version = name
 		byName[name] = v
@@ -75,8 +55,7 @@ func (p *Pipeline) onActiveVersion(active version) {
 	own := p.version()
 	// Changed returns the names of the parts of the spec that differ, for settings as for fingerprints.
 	changedSettings := own.settings().Changed(active.settings())
-	otherFingerprint := active.Version != "" && active.Version != own.Version
-	standsBy := otherFingerprint || len(changedSettings) > 0
+	standsBy := active.Version != own.Version || len(changedSettings) > 0
 
 	stoodBy := p.standsBy.Swap(standsBy)
 	if stoodBy == standsBy {

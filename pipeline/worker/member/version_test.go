@@ -6,14 +6,11 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/assign"
 )
 
-// Members are listed in the order in which they were loaded. want has a letter for each version.
+// want has a letter for each version.
 func TestNameVersions(t *testing.T) {
 	f := func(want string, versions ...version) {
 		t.Helper()
 		members := make([]assign.Member, len(versions))
-		for i := range members {
-			members[i].Loaded = int64(i)
-		}
 		named := nameVersions(members, versions)
 		for i, m := range members {
 			for j, other := range members {
@@ -26,10 +23,8 @@ func TestNameVersions(t *testing.T) {
 			}
 		}
 	}
-	released, first, second := version{Version: "f"}, version{"f", []uint32{1}}, version{"f", []uint32{2}}
+	first, second := version{"f", []uint32{1}}, version{"f", []uint32{2}}
 	f("ab", first, second)
-	f("aa", released, first)
-	f("aa", first, released)
-	f("abb", first, second, released)
-	f("ab", version{Version: "g"}, first)
+	f("aba", first, second, first)
+	f("ab", version{"g", []uint32{1}}, first)
 }
