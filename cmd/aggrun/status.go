@@ -157,8 +157,7 @@ func askWorker(ctx context.Context, page *url.URL) (a statusprint.Answer) {
 	case resp.StatusCode == http.StatusForbidden && isText(resp):
 		return statusprint.Answer{Err: refusalOf(page, body)}
 	case resp.StatusCode != http.StatusOK || json.Unmarshal(body, &a) != nil || a.Began == "":
-		return statusprint.Answer{Err: fmt.Errorf("%s responded, but not with aggrun's status.json (%s). "+
-			"If it runs an older release of aggrun, pass its address on its own, without --strict", page.Redacted(), resp.Status)}
+		return statusprint.Answer{Err: fmt.Errorf("%s responded, but not with aggrun's status.json (%s)", page.Redacted(), resp.Status)}
 	}
 	return a
 }

@@ -47,7 +47,7 @@ type Figure struct {
 	Name, Unit, Text string
 	Value            float64
 	Count            bool      // those of several workers add up
-	Heading          [2]string // the two lines above the column; older releases send only Name and Unit
+	Heading          [2]string // the two lines above the column
 }
 
 // grade returns the grade that a pipeline names. One of a later release counts as the worst.
@@ -225,9 +225,8 @@ func figures(all []*merged) [][]string {
 	}
 	rows := [][]string{{"PIPELINE", "WORKERS"}, {"", "active"}}
 	for _, c := range columns.Figures {
-		heading := cmp.Or(c.Heading, [2]string{c.Name, c.Unit})
-		rows[0] = append(rows[0], strings.ToUpper(heading[0]))
-		rows[1] = append(rows[1], heading[1])
+		rows[0] = append(rows[0], strings.ToUpper(c.Heading[0]))
+		rows[1] = append(rows[1], c.Heading[1])
 	}
 	for _, m := range all {
 		row := []string{m.Name, fmt.Sprint(m.working)}

@@ -13,7 +13,10 @@ import (
 
 func TestPrint(t *testing.T) {
 	figures := func(read, behind float64, text string) []Figure {
-		return []Figure{{"Read", "records/s", "first", read, true, [2]string{}}, {"Lag", "time", text, behind, false, [2]string{"Newest", "record age"}}}
+		return []Figure{
+			{"Read", "records/s", "first", read, true, [2]string{"Read", "records/s"}},
+			{"Lag", "time", text, behind, false, [2]string{"Newest", "record age"}},
+		}
 	}
 	a := Answer{Address: "a:1", Worker: "a", Pipelines: []Pipeline{
 		{Name: "dome", Grade: "well", Text: "Keeps up", Figures: figures(10, 1, "1 s")},
