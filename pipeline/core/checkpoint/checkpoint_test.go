@@ -122,9 +122,8 @@ func FuzzCheckpoint(f *testing.F) {
 	})
 }
 
-// This release reads what the first release committed, and the first release reads what this one
-// commits: the delay, the mark of the topic and the rest are words after those of the fingerprint, which the
-// first release skips.
+// This release reads what the first release committed, which lacks the words after those of the fingerprint: the delay,
+// the mark of the topic and the rest.
 func TestCheckpointOfTheFirstRelease(t *testing.T) {
 	c := Checkpoint{Fingerprint: Fingerprint{1, 2, 3}, Replay: 90, Largest: 5e9, Delay: 7e9, Topic: 9, Settings: Settings{4, 5}, CommittedThrough: 4e9, Skipped: stream.None, Forgotten: stream.None}
 	b, err := base64.StdEncoding.DecodeString(c.Encode(100))

@@ -31,8 +31,8 @@ import (
 // is 4,096 by default.
 const MaxMetadata = 3500
 
-// checkpointVersion stays 1, so that workers of different releases can take shards over from each other. The first
-// release skips all words after the hashes of the fingerprint, so that is where later releases add their values.
+// checkpointVersion stays 1, so that workers of successive releases can take shards over from each other. A new value
+// goes into a new Section, which a release that does not know it skips.
 const checkpointVersion = 1
 
 // The indexes of the words that follow the fingerprint. Those of later words depend on the number of leads.

@@ -12,7 +12,7 @@ import (
 //	metadata = base64(packedVersion, DEFLATE(the bytes of version 1, with their checksum))
 //
 // It is shorter than version 1 with compressed rollups, because the hashes that all window sizes share are stored only
-// once. Releases up to 0.5.0 cannot read it, so it is only written where version 1 does not fit (shrink.go).
+// once. Compressing takes time, so it is only written where version 1 does not fit (shrink.go).
 
 const packedVersion = 2
 

@@ -10,17 +10,14 @@ import (
 )
 
 // This file shortens the metadata of a commit, for brokers that have refused it as too long. It takes the first of these
-// forms that fits:
+// steps after which the metadata fits:
 //
-//  1. The checkpoints of the rollups are compressed. Every release with rollups can read that.
-//  2. Ranges of the same warning are joined as well, so a restart can give the warning to the windows between them.
-//  3. The metadata is compressed as a whole (packed.go). Releases up to 0.5.0 cannot read that, but they compress nothing
-//     of this length, so their own commits of such a pipeline would usually be refused too.
-//  4. The metadata is compressed as a whole, and ranges are joined.
+//  1. The metadata is compressed.
+//  2. SectionUnchanged is left out as well. Its absence makes an audit ask for a review of the windows so far, and forget
+//     the dates that max_future has rejected.
+//  3. Ranges of the same warning are joined as well, so a restart can give the warning to the windows between them.
 //
-// Only forms 1 and 3 are tried with SectionUnchanged, and then all four without it. Its absence makes an audit ask for a
-// review of the windows so far, and forget the dates that max_future has rejected. No warning is dropped, and nothing else
-// in a checkpoint changes.
+// No warning is dropped, and nothing else in a checkpoint changes.
 
 // Shrinker shortens metadata. It keeps its compressor, which takes about a megabyte. The zero value is ready for use.
 type Shrinker struct {
@@ -54,9 +51,10 @@ func byLength(a, b string) int { return cmp.Compare(len(a), len(b)) }
 // rangeCounts has the numbers of ranges of warnings to try.
 func (s *Shrinker) shortestForm(first Checkpoint, rollups []Nested, offset int64, limit int, rangeCounts ...int) string {
 	var forms []string
-	for _, encode := range []func(Checkpoint, []Nested, int64) string{s.withDeflatedRollups, s.packed} {
-		for _, mostRanges := range rangeCounts {
-			join := func(c Checkpoint) Checkpoint { return c.withJoinedWarnings(mostRanges) }
+	for _, mostRanges := range rangeCounts {
+		join := func(c Checkpoint) Checkpoint { return c.withJoinedWarnings(mostRanges) }
+		// The packed form is usually shorter, but it cannot hold content that exceeds MaxMetadata.
+		for _, encode := range []func(Checkpoint, []Nested, int64) string{s.packed, s.withDeflatedRollups} {
 			form := encode(join(first), edited(rollups, offset, join), offset)
 			if len(form) <= limit {
 				return form

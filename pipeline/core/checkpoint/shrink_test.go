@@ -1,7 +1,6 @@
 package checkpoint
 
 import (
-	"encoding/base64"
 	"math/rand/v2"
 	"testing"
 
@@ -47,27 +46,17 @@ func sizesIn(t *testing.T, metadata string) []Checkpoint {
 	return all
 }
 
-func versionOf(metadata string) byte {
-	b, _ := base64.StdEncoding.DecodeString(metadata)
-	return b[0]
-}
-
 func TestShrinkingOnlyWidensWarnings(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var s Shrinker
 	metadata := warnedSizes(random)
 	before := sizesIn(t, metadata)
 	least := len(s.Shrink(metadata, shrunkAt, 0))
-	leastOfVersion1 := len(metadata)
+	packed := len(pack(metadata, s.compressor))
 	for limit := len(metadata); limit >= least; limit -= 4 {
 		shrunk := s.Shrink(metadata, shrunkAt, limit)
 		if len(shrunk) > limit || limit == len(metadata) && shrunk != metadata {
 			t.Fatalf("%d bytes for a limit of %d", len(shrunk), limit)
-		}
-		if versionOf(shrunk) == checkpointVersion {
-			leastOfVersion1 = len(shrunk)
-		} else if leastOfVersion1 <= limit {
-			t.Errorf("limit %d: the metadata is packed, although earlier releases can read a form that fits", limit)
 		}
 		after := sizesIn(t, shrunk)
 		if len(after) != len(before) {
@@ -81,14 +70,17 @@ func TestShrinkingOnlyWidensWarnings(t *testing.T) {
 					t.Fatalf("limit %d: size %d has lost the warning %v", limit, i, r)
 				}
 			}
+			if packed <= limit && c.Sections[SectionWarnings] != before[i].Sections[SectionWarnings] {
+				t.Fatalf("limit %d: size %d has wider warnings, although compressing is enough", limit, i)
+			}
 			c.Sections[SectionWarnings] = before[i].Sections[SectionWarnings]
 			if c.Encode(shrunkAt) != before[i].Encode(shrunkAt) {
 				t.Fatalf("limit %d: size %d has changed", limit, i)
 			}
 		}
 	}
-	if least >= leastOfVersion1 || leastOfVersion1 > len(metadata)*2/3 {
-		t.Errorf("%d bytes shrink to %d in version 1, and to %d in all", len(metadata), leastOfVersion1, least)
+	if least >= packed || least > len(metadata)*2/3 {
+		t.Errorf("%d bytes are compressed to %d, and shrink to %d in all", len(metadata), packed, least)
 	}
 }
 

@@ -154,7 +154,7 @@ func (s *shard) encodeSnapshot(p *partition) (*Upload, checkpoint.SnapshotRef) {
 		UniqueLabel: dedupLabel,
 	}
 	// The description lists the panes that an earlier version of the spec began, and that lack something of this one.
-	// A release that reads no descriptions would take them for complete ones, so it must not recognize the label.
+	// Whoever goes by the label alone, as openwindows.MayLackChecks does, must not take them for complete ones.
 	hasInheritedPanes := len(upload.description.Panes) > 0
 	if hasInheritedPanes {
 		ref.Label = ^ref.Label
