@@ -11,32 +11,25 @@ import (
 const mb = 1 << 20
 
 func TestChoose(t *testing.T) {
-	small := Usage{State: 20 * mb, NewlyLarge: true}
+	small := Usage{State: 20 * mb}
 	large := Usage{State: 400 * mb}
-	runaway := Usage{State: 150 * mb, NewlyLarge: true}
-	hard := Limits{Hard: 1000 * mb}
+	medium := Usage{State: 150 * mb}
 	for _, c := range []struct {
-		name      string
-		limits    Limits
-		needed    int64
-		pipelines []Usage
-		want      int
-		soft      bool
+		name          string
+		limit, needed int64
+		pipelines     []Usage
+		want          int
 	}{
-		{"no limit", Limits{}, 9000, []Usage{large}, nobody, false},
-		{"no pipeline", Limits{Hard: 1, Soft: 1}, 9000, nil, nobody, false},
-		{"enough room", hard, 759, []Usage{small, large}, nobody, false},
-		{"the largest", hard, 761, []Usage{small, large, runaway}, 1, false},
-		{"a large commit", hard, 900, []Usage{large, {State: 100 * mb, Burst: 350 * mb}}, 1, false},
-		{"the state is not to blame", hard, 990, []Usage{small, small}, nobody, false},
-		{"many small ones", hard, 990, slices.Repeat([]Usage{small}, 40), 0, false},
-		{"GOMEMLIMIT", Limits{Hard: 9000 * mb, Soft: 500 * mb}, 401, []Usage{small, runaway}, 1, true},
-		{"GOMEMLIMIT, exceeded as in earlier releases", Limits{Soft: 500 * mb}, 900, []Usage{runaway, large}, nobody, false},
-		{"a very low GOMEMLIMIT", Limits{Soft: 32 * mb}, 190, []Usage{runaway}, nobody, false},
+		{"no limit", 0, 9000, []Usage{large}, nobody},
+		{"no pipeline", 1, 9000, nil, nobody},
+		{"enough room", 1000, 759, []Usage{small, large}, nobody},
+		{"the largest", 1000, 761, []Usage{small, large, medium}, 1},
+		{"a large commit", 1000, 900, []Usage{large, {State: 100 * mb, Burst: 350 * mb}}, 1},
+		{"the state is not to blame", 1000, 990, []Usage{small, small}, nobody},
+		{"many small ones", 1000, 990, slices.Repeat([]Usage{small}, 40), 0},
 	} {
-		got, soft := choose(c.limits, stopAt, c.needed*mb, c.pipelines)
-		if got != c.want || soft != c.soft {
-			t.Errorf("%s: got %d, %t, want %d, %t", c.name, got, soft, c.want, c.soft)
+		if got := choose(c.limit*mb, stopAt, c.needed*mb, c.pipelines); got != c.want {
+			t.Errorf("%s: got %d, want %d", c.name, got, c.want)
 		}
 	}
 }
@@ -44,10 +37,10 @@ func TestChoose(t *testing.T) {
 func TestGarbageStopsNoPipeline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var live, garbage, stops atomic.Int64
-		w := NewWatchdog(Limits{Hard: 1000 * mb})
+		w := NewWatchdog(1000 * mb)
 		w.used = func() int64 { return (live.Load() + garbage.Load()) * mb }
 		w.collect = func() { garbage.Store(0) }
-		go w.Run(t.Context(), func() Limits { return Limits{Hard: 1000 * mb} })
+		go w.Run(t.Context(), func() int64 { return 1000 * mb })
 		healthy := w.Open(func(Shortage) { t.Error("the smaller pipeline was stopped") })
 		runaway := w.Open(func(Shortage) { stops.Add(1) })
 		wantStops := func(want int64) {
@@ -81,24 +74,25 @@ func TestGarbageStopsNoPipeline(t *testing.T) {
 }
 
 func TestStopsBeforeAStepThatWouldNotFit(t *testing.T) {
-	for _, u := range []Usage{{State: 200 * mb, Burst: 700 * mb}, {State: 200 * mb, Burst: 521 * mb, NewlyLarge: true}} {
-		w := NewWatchdog(Limits{Hard: 1000 * mb})
+	// With the 64 MB of the program's code, 636 MB are left.
+	for burst, want := range map[int64]Shortage{635: {}, 637: {Used: 300 * mb, Limit: 1000 * mb}} {
+		w := NewWatchdog(1000 * mb)
 		w.used = func() int64 { return 300 * mb }
 		w.collect = func() {}
 		var got Shortage
-		w.Open(func(s Shortage) { got = s }).Report(u)
-		if want := (Shortage{Used: 300 * mb, Limit: 1000 * mb}); got != want {
-			t.Errorf("%+v: got %+v, want %+v", u, got, want)
+		w.Open(func(s Shortage) { got = s }).Report(Usage{State: 200 * mb, Burst: burst * mb})
+		if got != want {
+			t.Errorf("a burst of %d MB: got %+v, want %+v", burst, got, want)
 		}
 	}
 }
 
 func TestWatchdogFollowsAResizedContainer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := NewWatchdog(Limits{Hard: 1000 * mb})
+		w := NewWatchdog(1000 * mb)
 		w.used = func() int64 { return 900 * mb }
 		w.collect = func() {}
-		go w.Run(t.Context(), func() Limits { return Limits{Hard: 2000 * mb} })
+		go w.Run(t.Context(), func() int64 { return 2000 * mb })
 		time.Sleep(2 * time.Minute)
 		w.Open(func(Shortage) { t.Error("the former limit has stopped the pipeline") }).Report(Usage{State: 800 * mb})
 	})
@@ -106,34 +100,32 @@ func TestWatchdogFollowsAResizedContainer(t *testing.T) {
 
 // The manual asks for twice the state plus 250 MB, and a snapshot may take as much again as the state.
 func TestADeploymentOfTheAdvisedSizeKeepsRunning(t *testing.T) {
-	w := NewWatchdog(Limits{Hard: 1024 * mb})
+	w := NewWatchdog(1024 * mb)
 	w.used = func() int64 { return 480 * mb }
 	w.collect = func() { t.Error("a collection was forced") }
 	w.Open(func(Shortage) { t.Error("the pipeline was stopped") }).Report(Usage{State: 380 * mb, Burst: 380 * mb})
 }
 
 func TestWatchdogRestsIfItCouldStopNothing(t *testing.T) {
-	for _, limits := range []Limits{{Hard: 400 * mb}, {Soft: 64 * mb}} {
-		synctest.Test(t, func(t *testing.T) {
-			var looks atomic.Int64
-			w := NewWatchdog(limits)
-			w.used = func() int64 {
-				looks.Add(1)
-				return 320 * mb
-			}
-			w.Open(nil).Report(Usage{State: mb})
-			go w.Run(t.Context(), func() Limits { return limits })
-			time.Sleep(time.Minute)
-			if n := looks.Load(); n > 150 {
-				t.Errorf("%+v: the memory was read %d times in a minute", limits, n)
-			}
-		})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		var looks atomic.Int64
+		w := NewWatchdog(400 * mb)
+		w.used = func() int64 {
+			looks.Add(1)
+			return 320 * mb
+		}
+		w.Open(nil).Report(Usage{State: mb})
+		go w.Run(t.Context(), func() int64 { return 400 * mb })
+		time.Sleep(time.Minute)
+		if n := looks.Load(); n > 150 {
+			t.Errorf("the memory was read %d times in a minute", n)
+		}
+	})
 }
 
 func TestOnlyAGrowingPipelineIsMeasuredOften(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := NewWatchdog(Limits{Hard: 1000 * mb})
+		w := NewWatchdog(1000 * mb)
 		w.used = func() int64 { return 400 * mb }
 		steady := w.Open(nil)
 		growing := w.Open(nil)

@@ -36,18 +36,18 @@ func (w *Watchdog) askToWaitLess(needed, burst int64, usages []Usage) {
 	if w.HasRoomToWait() {
 		w.neededAtAsking = 0 // The pipelines have returned to their whole wait.
 	}
-	if index, _ := choose(w.limits, waitLessAt-garbageRoom, needed, usages); index != nobody {
+	if choose(w.limit, waitLessAt-garbageRoom, needed, usages) != nobody {
 		w.tightUntil.Store(time.Now().Add(reliefTime).UnixNano())
 	}
-	grown := float64(w.neededAtAsking)/float64(w.limits.lowest()) + askAgainAfter
+	grown := float64(w.neededAtAsking)/float64(w.limit) + askAgainAfter
 	threshold := min(max(waitLessAt, grown), stopAt)
-	if index, _ := choose(w.limits, threshold+garbageRoom, needed, usages); index == nobody || largest == nobody {
+	if choose(w.limit, threshold+garbageRoom, needed, usages) == nobody || largest == nobody {
 		return
 	}
 
 	w.collect()
 	needed = w.used() + burst
-	if index, _ := choose(w.limits, threshold, needed, usages); index == nobody {
+	if choose(w.limit, threshold, needed, usages) == nobody {
 		return
 	}
 	w.askedAt = time.Now()
@@ -60,8 +60,7 @@ func (w *Watchdog) askToWaitLess(needed, burst int64, usages []Usage) {
 // awaitsRelief reports whether a stop has to wait, because a pipeline may still be writing the windows that it was asked
 // to give up. needed includes burst, as in askToWaitLess. The caller holds mu.
 func (w *Watchdog) awaitsRelief(needed, burst int64) bool {
-	hard := w.limits.Hard
-	hasRoom := hard == 0 || needed < hard && float64(needed-burst) < stopAnywayAt*float64(hard)
+	hasRoom := needed < w.limit && float64(needed-burst) < stopAnywayAt*float64(w.limit)
 	return hasRoom && time.Since(w.askedAt) < reliefTime
 }
 

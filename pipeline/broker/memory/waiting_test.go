@@ -10,7 +10,7 @@ func TestPipelinesWaitLessBeforeOneIsStopped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var used int64
 		var stopped bool
-		w := NewWatchdog(Limits{Hard: 1000 * mb})
+		w := NewWatchdog(1000 * mb)
 		w.used = func() int64 { return used * mb }
 		w.collect = func() {}
 		small := w.Open(func(Shortage) { t.Error("the smaller pipeline was stopped") })
@@ -48,7 +48,7 @@ func TestPipelinesWaitLessBeforeOneIsStopped(t *testing.T) {
 func TestAStopDoesNotWaitCloseToTheLimit(t *testing.T) {
 	for used, burst := range map[int64]int64{950: 0, 600: 700} {
 		var stopped bool
-		w := NewWatchdog(Limits{Hard: 1000 * mb})
+		w := NewWatchdog(1000 * mb)
 		w.used = func() int64 { return used * mb }
 		w.collect = func() {}
 		w.Open(func(Shortage) { stopped = true }).Report(Usage{State: 300 * mb, Burst: burst * mb, CanWaitLess: true})
@@ -61,7 +61,7 @@ func TestAStopDoesNotWaitCloseToTheLimit(t *testing.T) {
 func TestTheWholeWaitReturnsAfterASpike(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		used := int64(700)
-		w := NewWatchdog(Limits{Hard: 1000 * mb})
+		w := NewWatchdog(1000 * mb)
 		w.used = func() int64 { return used * mb }
 		w.collect = func() {}
 		account := w.Open(nil)

@@ -31,8 +31,6 @@ const (
 type Shortage struct {
 	// Used is what the process had after a garbage collection, and Limit is what it may have, in bytes.
 	Used, Limit int64
-	// Soft says that Limit is GOMEMLIMIT.
-	Soft bool
 }
 
 // Watchdog watches the pipelines of one process. It is safe for concurrent use.
@@ -44,7 +42,7 @@ type Watchdog struct {
 
 	// mu is held during a collection too, so the workers wait in Report instead of allocating more.
 	mu       sync.Mutex
-	limits   Limits
+	limit    int64 // the bytes at which the system kills the process
 	accounts []*Account
 	// leaving is the pipeline that was stopped and still holds its memory, or nil. No other one is stopped meanwhile.
 	leaving   *Account
@@ -54,9 +52,9 @@ type Watchdog struct {
 	neededAtAsking int64
 }
 
-// NewWatchdog returns a watchdog for limits of which at least one is set.
-func NewWatchdog(limits Limits) *Watchdog {
-	return &Watchdog{limits: limits, used: usedByRuntime, collect: debug.FreeOSMemory}
+// NewWatchdog returns a watchdog for a process that may use so many bytes.
+func NewWatchdog(limit int64) *Watchdog {
+	return &Watchdog{limit: limit, used: usedByRuntime, collect: debug.FreeOSMemory}
 }
 
 func usedByRuntime() int64 {
@@ -66,8 +64,8 @@ func usedByRuntime() int64 {
 }
 
 // Run checks the memory until ctx ends. It notices growth during long steps, such as a commit, in which a worker
-// cannot report. It asks for the limits again once a minute, because a running container can be resized.
-func (w *Watchdog) Run(ctx context.Context, currentLimits func() Limits) {
+// cannot report. It asks for the limit again once a minute, because a running container can be resized.
+func (w *Watchdog) Run(ctx context.Context, currentLimit func() int64) {
 	refresh := time.NewTicker(time.Minute)
 	defer refresh.Stop()
 	for {
@@ -81,9 +79,9 @@ func (w *Watchdog) Run(ctx context.Context, currentLimits func() Limits) {
 			return
 		case <-time.After(pause):
 		case <-refresh.C:
-			limits := currentLimits()
+			limit := currentLimit()
 			w.mu.Lock()
-			w.limits = limits
+			w.limit = limit
 			w.mu.Unlock()
 		}
 	}
@@ -92,10 +90,10 @@ func (w *Watchdog) Run(ctx context.Context, currentLimits func() Limits) {
 // pause returns how long Run may wait before it looks again. The caller holds mu.
 func (w *Watchdog) pause() time.Duration {
 	// A small container is always close to its limit, but looking often is useless if no pipeline could be stopped.
-	if index, _ := choose(w.limits, stopAt, math.MaxInt64, w.usages()); index == nobody {
+	if choose(w.limit, stopAt, math.MaxInt64, w.usages()) == nobody {
 		return longestPause
 	}
-	room := int64(waitLessAt*float64(w.limits.lowest())) - w.used()
+	room := int64(waitLessAt*float64(w.limit)) - w.used()
 	pause := time.Duration(min(room/fastestGrowth, longestPause.Milliseconds())) * time.Millisecond
 	return max(pause, shortestPause)
 }
@@ -115,34 +113,30 @@ func (w *Watchdog) Short() bool { return w != nil && time.Now().UnixNano() < w.s
 // check stops a pipeline if the process has no room for burst more bytes. The caller holds mu.
 func (w *Watchdog) check(burst int64) {
 	needed := w.used() + burst
-	if w.leaving != nil || float64(needed) <= shortAt*float64(w.limits.lowest()) {
+	if w.leaving != nil || float64(needed) <= shortAt*float64(w.limit) {
 		return
 	}
 	usages := w.usages()
-	if index, _ := choose(w.limits, shortAt, needed, usages); index != nobody {
+	if choose(w.limit, shortAt, needed, usages) != nobody {
 		w.shortUntil.Store(time.Now().Add(shortFor).UnixNano())
 	}
 	w.askToWaitLess(needed, burst, usages)
 	if w.awaitsRelief(needed, burst) {
 		return
 	}
-	if index, _ := choose(w.limits, collectAt, needed, usages); index == nobody {
+	if choose(w.limit, collectAt, needed, usages) == nobody {
 		return
 	}
 
 	w.collect()
 	used := w.used()
-	index, soft := choose(w.limits, stopAt, used+burst, usages)
+	index := choose(w.limit, stopAt, used+burst, usages)
 	if index == nobody {
 		return
 	}
-	shortage := Shortage{Used: used, Limit: w.limits.Hard, Soft: soft}
-	if soft {
-		shortage.Limit = w.limits.Soft
-	}
 	w.leaving = w.accounts[index]
 	w.stoppedAt = time.Now()
-	w.leaving.stop(shortage)
+	w.leaving.stop(Shortage{Used: used, Limit: w.limit})
 }
 
 // Account is the entry of one pipeline.
@@ -182,7 +176,7 @@ func (a *Account) Report(u Usage) {
 		w.mu.Lock()
 		a.usage = u
 		a.notePeak()
-		w.check(u.countedBurst(w.limits))
+		w.check(u.countedBurst(w.limit))
 		leaving := w.leaving
 		wait := patience - time.Since(w.stoppedAt)
 		w.mu.Unlock()
@@ -201,7 +195,7 @@ func (a *Account) Report(u Usage) {
 // notePeak makes a pipeline urgent if it needs more than ever, and the process has used a quarter of its limit. A size
 // that has fitted before is not worth the CPU time of frequent measurements. The caller holds watchdog.mu.
 func (a *Account) notePeak() {
-	limit := a.watchdog.limits.lowest()
+	limit := a.watchdog.limit
 	if a.usage.need() <= a.peak+limit/100 {
 		return
 	}

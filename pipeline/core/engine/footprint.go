@@ -24,8 +24,6 @@ type Footprint struct {
 	Burst int64
 	// Groups is about how many groups the open windows have, in the size that has the most.
 	Groups int
-	// PaneGroups is the largest number of groups that counts against max_groups anywhere.
-	PaneGroups int
 	// CanWaitLess says that WaitLess may free some of this memory.
 	CanWaitLess bool
 }
@@ -63,10 +61,6 @@ func (size *Size) addFootprint(f *Footprint) {
 	for _, s := range size.shards {
 		f.Burst = max(f.Burst, s.bytesToClose())
 		for _, p := range s.partitions {
-			f.PaneGroups = max(f.PaneGroups, p.MostGroups())
-			if p.sessions != nil {
-				f.PaneGroups = max(f.PaneGroups, p.sessions.MostGroups())
-			}
 			if p.dedup.shared != nil {
 				f.Burst = max(f.Burst, (p.dedup.shared.Held()+p.dedup.shared.Overdue())*identityBytes)
 			}

@@ -103,12 +103,10 @@ type Config struct {
 	// Flags are the command-line flags that select the specs and the cluster. They are used only in the commands that
 	// aggrun suggests, such as a backfill that repairs an outage. If Flags is nil, these name only the file of the spec.
 	Flags []string
-	// MemoryLimits returns how many bytes the process may use, with 0 for no limit. Before it would use more than hard,
-	// [Run] stops the pipeline with the largest state. Such a stop never makes /livez fail. soft is the value of
-	// GOMEMLIMIT. It counts as at least 256 MiB, and stops only a pipeline that has over 10,000 groups in a window and
-	// partition without setting max_groups. If there is a limit at the start, the function is called again once a
-	// minute. If it is nil, there are no limits.
-	MemoryLimits func() (hard, soft int64)
+	// MemoryLimit returns how many bytes the process may use, with 0 for no limit. Before it would use more, [Run] stops
+	// the pipeline with the largest state. Such a stop never makes /livez fail. If there is a limit at the start, the
+	// function is called again once a minute. If it is nil, there is no limit.
+	MemoryLimit func() int64
 	// Selects reports whether a command reads a source topic of a pipeline. If it is nil, all are read.
 	Selects func(pipeline, topic string) bool
 

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/words"
-	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/broker/memory"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
@@ -25,13 +24,6 @@ func (e outOfMemory) Unwrap() error { return e.error }
 
 func isOutOfMemory(err error) bool { return errors.As(err, new(outOfMemory)) }
 
-func (cfg Config) currentLimits() (limits memory.Limits) {
-	if cfg.MemoryLimits != nil {
-		limits.Hard, limits.Soft = cfg.MemoryLimits()
-	}
-	return limits
-}
-
 // runWithinMemory is runPlan under the memory watchdog, if there is one.
 func runWithinMemory(ctx context.Context, cfg Config, plan *planner.Plan, stops func(error)) (Report, error) {
 	if cfg.watchdog == nil {
@@ -39,7 +31,7 @@ func runWithinMemory(ctx context.Context, cfg Config, plan *planner.Plan, stops 
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	meter := &memoryMeter{watchdog: cfg.watchdog, setsMaxGroups: specfields.SetsMaxGroups(plan.Spec)}
+	meter := &memoryMeter{watchdog: cfg.watchdog}
 	meter.account = cfg.watchdog.Open(func(s memory.Shortage) { cancel(explainShortage(s, meter.total())) })
 	defer meter.account.Close()
 	cfg.meter = meter
@@ -62,9 +54,8 @@ const (
 
 // memoryMeter measures the workers of one pipeline. Without a watchdog it is nil, and its methods do nothing.
 type memoryMeter struct {
-	watchdog      *memory.Watchdog
-	account       *memory.Account
-	setsMaxGroups bool
+	watchdog *memory.Watchdog
+	account  *memory.Account
 
 	// measuredAt and took say when each worker was last measured, and how long that took. Only its goroutine uses them.
 	measuredAt [workerRoles]time.Time
@@ -111,8 +102,7 @@ func (m *memoryMeter) report(role workerRole, footprint engine.Footprint) {
 	m.mu.Unlock()
 
 	total := m.total()
-	newlyLarge := !m.setsMaxGroups && total.PaneGroups > specfields.FormerMaxGroups
-	m.account.Report(memory.Usage{State: total.Bytes(), Burst: footprint.Burst, NewlyLarge: newlyLarge, CanWaitLess: total.CanWaitLess})
+	m.account.Report(memory.Usage{State: total.Bytes(), Burst: footprint.Burst, CanWaitLess: total.CanWaitLess})
 }
 
 // total returns the footprint of both workers together.
@@ -126,7 +116,6 @@ func (m *memoryMeter) total() (sum engine.Footprint) {
 		sum.Groups += f.Groups
 		sum.CanWaitLess = sum.CanWaitLess || f.CanWaitLess
 		sum.Burst = max(sum.Burst, f.Burst)
-		sum.PaneGroups = max(sum.PaneGroups, f.PaneGroups)
 	}
 	return sum
 }
@@ -147,16 +136,10 @@ func explainShortage(s memory.Shortage, f engine.Footprint) error {
 	case f.Windows > int64(f.Groups)*largeGroup:
 		cure = "Use shorter windows, fewer fields, or approximate functions in place of exact distinct counts and quantiles"
 	}
-	limit := "its memory limit"
-	otherwise := "give the process more memory, or turn this protection off with `--memory-limit off`"
-	if s.Soft {
-		limit = "GOMEMLIMIT"
-		otherwise = "raise GOMEMLIMIT, or set max_groups in the spec so that only the container's limit applies"
-	}
-	return outOfMemory{stream.Stopf("the process is running out of memory (it uses %s, and %s is %s), and this pipeline "+
-		"has the largest state. It holds about %s, mostly for %s, and may need another %s at any moment. Its records wait "+
-		"in Kafka. %s. If the spec is right, %s",
-		mebibytes(s.Used), limit, mebibytes(s.Limit), mebibytes(f.Bytes()), holds, mebibytes(f.Burst), cure, otherwise)}
+	return outOfMemory{stream.Stopf("the process is running out of memory (it uses %s, and its memory limit is %s), and this "+
+		"pipeline has the largest state. It holds about %s, mostly for %s, and may need another %s at any moment. Its records wait "+
+		"in Kafka. %s. If the spec is right, give the process more memory, or turn this protection off with `--memory-limit off`",
+		mebibytes(s.Used), mebibytes(s.Limit), mebibytes(f.Bytes()), holds, mebibytes(f.Burst), cure)}
 }
 
 func mebibytes(bytes int64) string { return fmt.Sprint(words.Number((bytes+1<<20-1)>>20), " MiB") }

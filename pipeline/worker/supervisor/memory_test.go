@@ -34,7 +34,7 @@ func TestEachKindOfStateCountsAsMemory(t *testing.T) {
 			plan := testkit.Parsed(t, fmt.Sprintf("pipelines: {%s: {source: {topics: requests, format: json%s}, idle: 1h, sink: %[1]s, %[3]s}}",
 				name, c.source, c.settings))
 			cfg := program.Config(w, name)
-			cfg.MemoryLimits = func() (hard, soft int64) { return limit, 0 }
+			cfg.MemoryLimit = func() int64 { return limit }
 			cfg.Monitor = kafka.NewMonitor()
 			ctx, cancel := context.WithTimeout(t.Context(), world.Patient)
 			_, err := kafka.Run(ctx, cfg, []*planner.Plan{plan})

@@ -54,9 +54,9 @@ func Run(ctx context.Context, cfg Config, plans []*planner.Plan) ([]Report, erro
 	defer ticking.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if limits := cfg.currentLimits(); limits != (memory.Limits{}) {
-		cfg.watchdog = memory.NewWatchdog(limits)
-		ticking.Go(func() { cfg.watchdog.Run(ctx, cfg.currentLimits) })
+	if cfg.MemoryLimit != nil && cfg.MemoryLimit() > 0 {
+		cfg.watchdog = memory.NewWatchdog(cfg.MemoryLimit())
+		ticking.Go(func() { cfg.watchdog.Run(ctx, cfg.MemoryLimit) })
 	}
 	ticking.Go(func() { cfg.Monitor.Tick(ctx, cfg.Log) })
 	cfg.Monitor.Follow(plans, nil)                       // the monitor knows all pipelines before the first one begins

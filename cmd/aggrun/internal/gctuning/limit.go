@@ -3,15 +3,13 @@ package gctuning
 import (
 	"errors"
 	"math"
-	"os"
-	"runtime/debug"
 	"strconv"
 	"strings"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
-// Limit is the value of --memory-limit. The zero value stands for the limits that the system and the environment set.
+// Limit is the value of --memory-limit. The zero value stands for the limit that the system sets.
 type Limit struct {
 	text  string
 	bytes int64 // 0 unless a size is given
@@ -49,23 +47,20 @@ func (l *Limit) Set(text string) error {
 	return nil
 }
 
-// Bytes returns the limits before which a pipeline is stopped, with 0 for none. Unless the flag is given, hard is the
-// limit of the control group or else the memory of the machine, and soft is GOMEMLIMIT.
-func (l *Limit) Bytes() (hard, soft int64) {
+// Bytes returns the limit before which a pipeline is stopped, with 0 for none. Unless the flag is given, that is the
+// limit of the control group or else the memory of the machine.
+func (l *Limit) Bytes() (limit int64) {
 	if l.text != "" {
-		return l.bytes, 0
+		return l.bytes
 	}
 	for _, provider := range []memlimit.Provider{memlimit.FromCgroup, memlimit.FromSystem} {
 		bytes, err := provider()
 		isLimit := err == nil && bytes > 0 && bytes < math.MaxInt64
-		if isLimit && (hard == 0 || int64(bytes) < hard) {
-			hard = int64(bytes)
+		if isLimit && (limit == 0 || int64(bytes) < limit) {
+			limit = int64(bytes)
 		}
 	}
-	if chosen := os.Getenv("GOMEMLIMIT"); chosen != "" && chosen != off {
-		soft = debug.SetMemoryLimit(-1) // A negative argument only reads the limit.
-	}
-	return hard, soft
+	return limit
 }
 
 // ofProcess returns the limit from which Go's own is derived: the given size, unless the control group allows less.
