@@ -13,7 +13,6 @@ package batchbuffers
 import (
 	"slices"
 	"sync"
-	"testing"
 	"unsafe"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -131,9 +130,6 @@ func (p *Pool) Return(part []byte) {
 	b := p.buffers[i]
 	b.out--
 	b.age = 0
-	if b.out == 0 && testing.Testing() {
-		Overwrite(b.bytes)
-	}
 }
 
 // GiveUp gives up the buffer in which part lies, if there is one, because that batch will not be returned.
@@ -176,13 +172,4 @@ func (p *Pool) find(part []byte) int {
 		offset := uintptr(unsafe.Pointer(&part[0])) - uintptr(unsafe.Pointer(unsafe.SliceData(b.bytes)))
 		return offset < uintptr(len(b.bytes)) && &b.bytes[offset] == &part[0]
 	})
-}
-
-// Overwrite fills bytes with garbage. Under go test, this is done to all bytes that must no longer be used, so that
-// code which has kept a reference gives wrong results at once. That does not expose a cache which only compares new
-// bytes with kept ones: it merely misses here, but would find a false match if the memory were really used again.
-func Overwrite(bytes []byte) {
-	for i := range bytes {
-		bytes[i] = '#'
-	}
 }

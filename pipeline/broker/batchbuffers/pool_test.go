@@ -77,6 +77,17 @@ func (p *Pool) size() (n int) {
 	return n
 }
 
+// overwriteFree fills the free buffers with zeros, since the next batches may overwrite any of them.
+func (p *Pool) overwriteFree() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, b := range p.buffers {
+		if b.out == 0 && !b.writing {
+			clear(b.bytes)
+		}
+	}
+}
+
 // A batch is read if it fits, and nothing is written beyond the room, where the memory is not ours.
 func TestDecompressInto(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
@@ -161,6 +172,7 @@ func TestBatchesStayWhileOut(t *testing.T) {
 					p.EndPeriod()
 				default:
 					p.Return(h.got[rng.IntN(len(h.got)):])
+					p.overwriteFree()
 					continue
 				}
 				dropped = append(dropped, h)

@@ -58,17 +58,15 @@ func NewConsumer(options ...kgo.Opt) (*Consumer, error) {
 }
 
 // UseBuffers makes the consumer decompress into a pool from now on, to which the caller returns the batches. nil ends
-// that. It does nothing and returns false if the options have a hook that sees fetched records, because that may keep
-// their bytes.
-func (c *Consumer) UseBuffers(buffers *batchbuffers.Pool) bool {
+// that. It does nothing if the options have a hook that sees fetched records, because that may keep their bytes.
+func (c *Consumer) UseBuffers(buffers *batchbuffers.Pool) {
 	for _, hook := range c.OptValue(kgo.WithHooks).([]kgo.Hook) {
 		switch hook.(type) {
 		case kgo.HookFetchRecordBuffered, kgo.HookFetchRecordUnbuffered:
-			return false
+			return
 		}
 	}
 	c.batch.buffers.Store(buffers)
-	return true
 }
 
 // PollFetches is that of kgo. It never has ErrEnough, since the next poll brings what was left. A batch

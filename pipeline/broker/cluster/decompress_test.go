@@ -68,7 +68,8 @@ func TestOnlyHooksOfRecordsPreventBuffers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := consumer.UseBuffers(&batchbuffers.Pool{}); got != want {
+		consumer.UseBuffers(&batchbuffers.Pool{})
+		if got := consumer.batch.buffers.Load() != nil; got != want {
 			t.Errorf("%T: got %v", hook, got)
 		}
 		consumer.Close()

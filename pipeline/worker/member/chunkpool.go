@@ -97,7 +97,6 @@ type chunk struct {
 	// assignmentNumbers has, for each batch, the number of the assignment under which its partition was read. The worker
 	// drops a batch if the partition has been lost or assigned again since.
 	assignmentNumbers []int64
-	sources           [][]*kgo.Record   // the records of the batches, for overwriteRecords
 	withheld          []engine.Offset   // the records at which partitions have begun to wait for a schema
 	failure           *partitionFailure // why a partition cannot be read, or nil
 }
@@ -109,8 +108,6 @@ func (c *chunk) reset() {
 	c.failure = nil
 	c.withheld = nil
 	c.assignmentNumbers = c.assignmentNumbers[:0]
-	clear(c.sources)
-	c.sources = c.sources[:0]
 }
 
 // partitionFailure is the error of a partition, with the number of the assignment under which the partition was read.

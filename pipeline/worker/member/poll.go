@@ -3,7 +3,6 @@ package member
 import (
 	"cmp"
 	"context"
-	"testing"
 	"time"
 
 	"github.com/aggrun/aggrun/internal/report/finding"
@@ -46,9 +45,6 @@ func (m *Membership) Poll(req engine.Request) (engine.Fetch, error) {
 	m.askForEnds(req.Ends)
 	m.upload(req.Save)        // These snapshots of open windows are written in the background.
 	if m.workerChunk != nil { // The worker is done with the chunk of the previous poll.
-		if testing.Testing() {
-			m.workerChunk.overwriteRecords()
-		}
 		m.returnChunk(m.workerChunk)
 		m.workerChunk = nil
 	}

@@ -1,9 +1,6 @@
 package member
 
-import (
-	"github.com/aggrun/aggrun/pipeline/broker/batchbuffers"
-	"github.com/twmb/franz-go/pkg/kgo"
-)
+import "github.com/twmb/franz-go/pkg/kgo"
 
 // This file ties the bytes of decompressed batches to the records that point into them.
 //
@@ -40,18 +37,3 @@ func (p *recordPool) GetDecompressBytes([]byte, kgo.CompressionCodecType) []byte
 // PutDecompressBytes implements kgo.PoolDecompressBytes. Like PutRecords, it is called only for a batch of which kgo has
 // kept no record.
 func (p *recordPool) PutDecompressBytes(batch []byte) { p.buffers.Return(batch) }
-
-// overwriteRecords fills the records of a chunk with garbage, whether or not they were compressed. Under go test, it is
-// called as soon as the worker is done with the chunk. Most tests read too little for a buffer to be used again, so they
-// would not otherwise notice a reference that was kept.
-func (c *chunk) overwriteRecords() {
-	for _, records := range c.sources {
-		for _, r := range records {
-			batchbuffers.Overwrite(r.Key)
-			batchbuffers.Overwrite(r.Value)
-			for _, h := range r.Headers {
-				batchbuffers.Overwrite(h.Value) // kgo copies the keys of headers.
-			}
-		}
-	}
-}

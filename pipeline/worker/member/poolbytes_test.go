@@ -106,7 +106,6 @@ func TestIdleMembershipGivesBuffersBack(t *testing.T) {
 				fetched = append(fetched, weak.Make(&r.Value[0]))
 			}
 			c, _ := (&reader{Membership: m}).takeChunk(&pollResult{fetches: polledOf(records)}, 1)
-			c.sources = append(c.sources, records)
 			m.chunkPool.put(c)
 		}
 		holdsBytes := func() bool {

@@ -55,7 +55,6 @@ type reader struct {
 	// Only the reader's goroutine uses the following fields. Membership.Close closes the client once that has ended.
 
 	client      *cluster.Consumer // nil until the reader begins to read its first partition
-	ownsBytes   bool              // no hook of the client can keep the bytes of records, so they may be used again
 	fetchSize   fetchSize
 	savesMemory bool // it keeps no buffers for later batches (crowd.go)
 	decoder     *records.Decoder
@@ -114,7 +113,7 @@ func (r *reader) connect(offsets map[string]map[int32]kgo.Offset) error {
 		return err
 	}
 	r.client.StepOver() // The worker decides what becomes of a batch that cannot be read.
-	r.ownsBytes = r.client.UseBuffers(&r.recordPool.buffers)
+	r.client.UseBuffers(&r.recordPool.buffers)
 	r.fetchSize = fetchSizeOf(r.client)
 	return nil
 }
@@ -239,7 +238,6 @@ func (r *reader) decodePartition(id stream.Partition, cur *cursor, f kgo.FetchTo
 	// Each batch tells the worker where the partition ended when it was fetched.
 	end := stream.End{Stable: f.LastStableOffset, High: f.HighWatermark, Asked: progress.poll.answeredAt}
 	batchLimit := len(f.Records)
-	recent := cur.copyRecent(f)
 	for rest := f.Records; len(rest) > 0; {
 		if progress.chunk == nil {
 			taken, err := r.takeChunk(progress.poll, progress.undecoded)
@@ -265,7 +263,7 @@ func (r *reader) decodePartition(id stream.Partition, cur *cursor, f kgo.FetchTo
 			if n == len(rest) {
 				cur.lookup = nil
 				// A check warns once if the newest records do not fit the spec. It needs their schemas, which are cached now.
-				r.showRecent(cur, recent)
+				r.showRecent(cur, f)
 			}
 			batchLimit = max(batchLimit, 2*n)
 			progress.undecoded -= n
@@ -292,9 +290,6 @@ func (r *reader) decodeBatch(id stream.Partition, cur *cursor, from []*kgo.Recor
 	}
 	c.Batches[len(c.Batches)-1].End = end
 	c.assignmentNumbers = append(c.assignmentNumbers, cur.assignmentNumber)
-	if r.ownsBytes {
-		c.sources = append(c.sources, from)
-	}
 	return err
 }
 

@@ -1,6 +1,7 @@
 package supervisor_test
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -9,14 +10,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aggrun/aggrun/pipeline/core/engine"
+	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Under go test, a worker overwrites the bytes of records as soon as it has applied them (member/poolbytes.go). This
-// file has what outlives a record in one place, and reads it with each codec.
+// A worker uses the bytes of records again once it has applied them (member/poolbytes.go). This file has what outlives a
+// record in one place, and reads it with each codec.
 
 const keepingSpec = `
 pipelines:
@@ -45,18 +48,82 @@ func (c compressedBatches) OnProduceBatchWritten(_ kgo.BrokerMetadata, _ string,
 	c <- m.CompressionType != 0
 }
 
+// overwriter fills the records of the topic events with garbage as soon as the worker is done with them, which is when it
+// polls again. A test reads too little for a buffer to be used again, so it would not otherwise notice a reference that
+// was kept. The hook turns the worker's own buffers off, which leaves the bytes to the overwriter.
+type overwriter struct {
+	engine.Client
+	appliedBefore int64 // an offset
+	overwritten   int   // how many records
+
+	mu      sync.Mutex
+	fetched []kgo.Record // those that are not overwritten yet
+}
+
+func (o *overwriter) OnFetchRecordUnbuffered(r *kgo.Record, _ bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if r.Topic == "events" {
+		o.fetched = append(o.fetched, kgo.Record{Offset: r.Offset, Key: r.Key, Value: r.Value, Headers: slices.Clone(r.Headers)})
+	}
+}
+
+func (o *overwriter) Poll(req engine.Request) (engine.Fetch, error) {
+	o.overwriteApplied()
+	fetch, err := o.Client.Poll(req)
+	for _, b := range fetch.Batches {
+		o.appliedBefore = b.Next
+	}
+	return fetch, err
+}
+
+func (o *overwriter) overwriteApplied() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	overwrite := func(b []byte) { copy(b, bytes.Repeat([]byte("#"), len(b))) }
+	for len(o.fetched) > 0 && o.fetched[0].Offset < o.appliedBefore {
+		r := o.fetched[0]
+		overwrite(r.Key)
+		overwrite(r.Value)
+		for _, h := range r.Headers {
+			overwrite(h.Value) // kgo copies the keys of headers.
+		}
+		o.fetched = o.fetched[1:]
+		o.overwritten++
+	}
+}
+
 func TestNothingKeepsFetchedBytes(t *testing.T) {
+	world.RunBeside(t)
+	for name, withSpans := range map[string]bool{"fixed windows": false, "spans": true} {
+		t.Run(name, func(t *testing.T) {
+			var o overwriter
+			checkKeptBytes(t, kgo.Lz4Compression(), withSpans, func(cfg *kafka.Config) {
+				cfg.Options = append(cfg.Options, kgo.WithHooks(&o))
+				cfg.Between = func(client engine.Client) engine.Client {
+					o.Client = client
+					return &o
+				}
+			})
+			if o.overwritten < 4 {
+				t.Errorf("only %d records were overwritten", o.overwritten)
+			}
+		})
+	}
+}
+
+func TestEachCodecIsRead(t *testing.T) {
 	world.RunBeside(t) // zstd cannot run in virtual time, because kgo closes its channels in a finalizer.
 	codecs := map[string]kgo.CompressionCodec{
 		"gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(), "lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
 	}
 	for name, codec := range codecs {
-		t.Run(name, func(t *testing.T) { checkKeptBytes(t, codec, false) })
-		t.Run(name+" with spans", func(t *testing.T) { checkKeptBytes(t, codec, true) })
+		t.Run(name, func(t *testing.T) { checkKeptBytes(t, codec, false, nil) })
+		t.Run(name+" with spans", func(t *testing.T) { checkKeptBytes(t, codec, true, nil) })
 	}
 }
 
-func checkKeptBytes(t *testing.T, codec kgo.CompressionCodec, withSpans bool) {
+func checkKeptBytes(t *testing.T, codec kgo.CompressionCodec, withSpans bool, change func(*kafka.Config)) {
 	w := world.New(t, 1, map[string]int32{"events": 1, "reports": 1, "out": 1, "dead": 1})
 	written := make(compressedBatches, 1)
 	producer, err := kgo.NewClient(append(w.Client.Opts(), kgo.WithCompressor(nil), kgo.ProducerBatchCompression(codec), kgo.WithHooks(written))...)
@@ -88,11 +155,15 @@ func checkKeptBytes(t *testing.T, codec kgo.CompressionCodec, withSpans bool) {
 	put("events", start.Add(time.Millisecond), event("j", "PUT /b", 3))
 	put("events", start.Add(time.Millisecond), "{bad")
 	put("events", start.AddDate(1, 0, 0), future)
-	_, stop := program.Start(w, testkit.Parsed(t, fmt.Sprintf(keepingSpec, window)))
-	defer stop()
+	process := program.Launch(w, change, testkit.Parsed(t, fmt.Sprintf(keepingSpec, window)))
+	defer func() {
+		if err := process.Stop(); err != nil {
+			t.Error(err)
+		}
+	}()
 	w.Await("the dead letters", func() bool { return len(w.Texts("dead")) == 2 })
 
-	// These come with a later fetch, after the first records have been overwritten. The duplicate has another line,
+	// These come with a later fetch, after the first records have been applied. The duplicate has another line,
 	// so that it cannot restore the first one in memory that is used again.
 	put("events", start, event("i", "HEAD /again", 1))
 	put("events", start.Add(2*time.Millisecond), event("k", "GET /c", 2))
@@ -123,13 +194,6 @@ func (h *keepingHook) OnFetchRecordUnbuffered(r *kgo.Record, _ bool) {
 	}
 }
 
-// Decompress keeps whole batches instead, which the worker does not provide for.
-func (h *keepingHook) Decompress(batch []byte, codec kgo.CompressionCodecType) ([]byte, error) {
-	content, err := kgo.DefaultDecompressor().Decompress(batch, codec)
-	h.OnFetchRecordUnbuffered(&kgo.Record{Topic: "events", Value: content}, true)
-	return content, err
-}
-
 const paddedRecords = 100
 
 var paddedValue = `{"x":1,"padding":"` + strings.Repeat("a", 500) + `"}`
@@ -155,18 +219,6 @@ func TestHooksMayKeepFetchedBytes(t *testing.T) {
 		isChanged := func(kept []byte) bool { return string(kept) != paddedValue }
 		if len(hook.values) < paddedRecords || slices.ContainsFunc(hook.values, isChanged) {
 			t.Errorf("the hook has %d of %d values, or some were changed", len(hook.values), paddedRecords)
-		}
-	})
-}
-
-// Without such a hook, the bytes are really overwritten. Otherwise TestNothingKeepsFetchedBytes could not fail.
-func TestFetchedBytesAreOverwritten(t *testing.T) {
-	world.InVirtualTime(t, func(t *testing.T) {
-		var spy keepingHook
-		readPadded(t, kgo.WithDecompressor(&spy))
-		garbage := strings.Repeat("#", len(paddedValue))
-		if !slices.ContainsFunc(spy.values, func(batch []byte) bool { return strings.Contains(string(batch), garbage) }) {
-			t.Errorf("none of %d batches was overwritten", len(spy.values))
 		}
 	})
 }
