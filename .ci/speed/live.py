@@ -81,6 +81,7 @@ class Contender(NamedTuple):
     program: str
     site: Site
     pipeline: str = ""
+    has_old_statistics: bool = False  # 0.9.0 has other ones for one or two values.
 
     def sink(self, topic: Topic) -> str:
         return f"{self.pipeline}.{topic.name}"
@@ -94,7 +95,8 @@ class Contender(NamedTuple):
         if self.site.has_arrays:
             source |= {"fields": ["*", "*[:]"], "booleans": True}
         pipeline: Object = {"source": source, "window": "1s", "operations": SEVEN, "sink": {"topic": self.pipeline + ".{topic}", "partitions": 1}}
-        pipeline |= {"min_sample_size": 3, "small_sample": "first_value"}  # 0.9.0 has other statistics for one or two values.
+        if self.has_old_statistics:
+            pipeline |= {"min_sample_size": 3, "small_sample": "first_value"}
         spec = harness.write_spec(self.pipeline, {self.pipeline: harness.short_wait(pipeline)})  # The last release waits no longer either.
         return harness.command("run", spec, *REGISTRY_FLAGS, *flags, program=self.program)
 
@@ -129,7 +131,12 @@ def line_up(flat: Site, arrays: Site, name: str) -> list[Contender]:
 
 def check_results(contenders: list[Contender]) -> None:
     """The checks of .ci/results judge the values. Here it is enough that no window is missing, and that the programs agree."""
-    digests = {contender.name: contender.digests() for contender in contenders if contender.pipeline}
+    digests = {}
+    for timed in contenders[:-1]:
+        agreeing = timed._replace(pipeline=f"same-{timed.pipeline}", has_old_statistics=True)
+        processes.run(agreeing.command(0, *TO_THE_END))
+        digests[timed.name] = agreeing.digests()
+        expect(timed.digests().keys() == digests[timed.name].keys(), f"{timed.name}: the run that was timed has other windows")
     missing = sorted(digests["flat"].keys() - digests["arrays"].keys())
     expect(not missing, f"the topics with arrays lack results, such as {missing[:3]}")
     for form in FORMS:

@@ -192,7 +192,7 @@ def main() -> None:
         reload_slowly(smaller)
         now, formerly = (start_and_recreate(smaller, program) for program in (harness.AGGRUN, os.environ["OLD"]))
         for what, requests in now.items():
-            judge(requests <= 1.25 * formerly[what], f"{what} makes {requests} requests, and {formerly[what]} with the last release (at most 25% more)")
+            judge(requests <= 1.1 * formerly[what], f"{what} makes {requests} requests, and {formerly[what]} with the last release (at most 10% more)")
 
         larger = Site(name, 10 * options.topics, options.runs)
         for what, cost in measure(larger, options.runs).items():

@@ -11,11 +11,8 @@ import (
 
 // This file finds the messages of a file.
 
-// Message is the descriptor of a message.
-type Message = protoreflect.MessageDescriptor
-
 // Top returns the messages at the top of the file.
-func (f *File) Top() (top []Message) {
+func (f *File) Top() (top []protoreflect.MessageDescriptor) {
 	for _, file := range f.own {
 		top = append(top, list(file.Messages())...)
 	}
@@ -23,7 +20,7 @@ func (f *File) Top() (top []Message) {
 }
 
 // Declared returns all messages of the file, also those within others.
-func (f *File) Declared() (all []Message) {
+func (f *File) Declared() (all []protoreflect.MessageDescriptor) {
 	for _, file := range f.own {
 		all = declared(all, file.Messages())
 	}
@@ -32,7 +29,7 @@ func (f *File) Declared() (all []Message) {
 
 // Message returns the message of a name, which may lack its package, or the only one at the top if name
 // is "". The error lists those to choose from.
-func (f *File) Message(name string) (Message, error) {
+func (f *File) Message(name string) (protoreflect.MessageDescriptor, error) {
 	found := f.Top()
 	if name != "" {
 		found = f.named(name)
@@ -50,7 +47,7 @@ func (f *File) Message(name string) (Message, error) {
 	return nil, fmt.Errorf("found %q, but expected %s", name, choices(found))
 }
 
-func choices(messages []Message) string {
+func choices(messages []protoreflect.MessageDescriptor) string {
 	const most = 20
 	if names := Names(messages); len(names) > most {
 		return fmt.Sprintf("%s or one of %d more", strings.Join(names[:most], ", "), len(names)-most)
@@ -62,16 +59,16 @@ func choices(messages []Message) string {
 
 // named returns the message with a full name, in the file or its imports. If none has it, it returns
 // those whose names end in it, of the file itself if it has any.
-func (f *File) named(name string) []Message {
+func (f *File) named(name string) []protoreflect.MessageDescriptor {
 	name = strings.TrimPrefix(name, ".")
-	var all []Message
+	var all []protoreflect.MessageDescriptor
 	for _, file := range withImports(nil, f.FileDescriptor) {
 		all = declared(all, file.Messages())
 	}
-	if i := slices.IndexFunc(all, func(m Message) bool { return string(m.FullName()) == name }); i >= 0 {
+	if i := slices.IndexFunc(all, func(m protoreflect.MessageDescriptor) bool { return string(m.FullName()) == name }); i >= 0 {
 		return all[i : i+1]
 	}
-	differs := func(m Message) bool { return !strings.HasSuffix(string(m.FullName()), "."+name) }
+	differs := func(m protoreflect.MessageDescriptor) bool { return !strings.HasSuffix(string(m.FullName()), "."+name) }
 	if own := slices.DeleteFunc(f.Declared(), differs); len(own) > 0 {
 		return own
 	}
@@ -82,25 +79,27 @@ func (f *File) named(name string) []Message {
 //
 // In a text that declares maps as map<K, V>, Confluent's Java client counts the declared messages. A
 // descriptor also has one for the entries of each map, and other clients count these too.
-func (f *File) At(indexes []int) (Message, error) {
-	return f.at(indexes, func(next Message) bool { return f.hidesEntries[next.ParentFile().Path()] || next.IsMapEntry() })
+func (f *File) At(indexes []int) (protoreflect.MessageDescriptor, error) {
+	return f.at(indexes, func(next protoreflect.MessageDescriptor) bool {
+		return f.hidesEntries[next.ParentFile().Path()] || next.IsMapEntry()
+	})
 }
 
 // AlsoAt returns another message that the indexes may mean, or nil. Confluent's Go client registers a text,
 // and yet counts as in a descriptor.
-func (f *File) AlsoAt(indexes []int) Message {
+func (f *File) AlsoAt(indexes []int) protoreflect.MessageDescriptor {
 	read, _ := f.At(indexes)
-	if other, err := f.at(indexes, func(Message) bool { return false }); err == nil && other != read {
+	if other, err := f.at(indexes, func(protoreflect.MessageDescriptor) bool { return false }); err == nil && other != read {
 		return other
 	}
 	return nil
 }
 
 // at follows indexes. skipsEntries says how to count where a descriptor would lead to next.
-func (f *File) at(indexes []int, skipsEntries func(next Message) bool) (m Message, err error) {
+func (f *File) at(indexes []int, skipsEntries func(next protoreflect.MessageDescriptor) bool) (m protoreflect.MessageDescriptor, err error) {
 	all := f.Top()
 	for _, i := range indexes {
-		if written := slices.DeleteFunc(slices.Clone(all), Message.IsMapEntry); i < len(written) && skipsEntries(all[i]) {
+		if written := slices.DeleteFunc(slices.Clone(all), protoreflect.MessageDescriptor.IsMapEntry); i < len(written) && skipsEntries(all[i]) {
 			all = written
 		}
 		if i >= len(all) || all[i].IsMapEntry() {
@@ -112,8 +111,8 @@ func (f *File) at(indexes []int, skipsEntries func(next Message) bool) (m Messag
 }
 
 // Called returns the message whose own name a record has, without those around it. One at the top comes first.
-func (f *File) Called(name string) (Message, error) {
-	differs := func(m Message) bool { return string(m.Name()) != name }
+func (f *File) Called(name string) (protoreflect.MessageDescriptor, error) {
+	differs := func(m protoreflect.MessageDescriptor) bool { return string(m.Name()) != name }
 	found := slices.DeleteFunc(f.Top(), differs)
 	if len(found) == 0 {
 		found = slices.DeleteFunc(f.Declared(), differs)
@@ -126,22 +125,22 @@ func (f *File) Called(name string) (Message, error) {
 }
 
 // Names returns the full names of messages.
-func Names(messages []Message) (names []string) {
+func Names(messages []protoreflect.MessageDescriptor) (names []string) {
 	for _, m := range messages {
 		names = append(names, string(m.FullName()))
 	}
 	return names
 }
 
-func list(messages protoreflect.MessageDescriptors) []Message {
-	all := make([]Message, messages.Len())
+func list(messages protoreflect.MessageDescriptors) []protoreflect.MessageDescriptor {
+	all := make([]protoreflect.MessageDescriptor, messages.Len())
 	for i := range all {
 		all[i] = messages.Get(i)
 	}
 	return all
 }
 
-func declared(found []Message, messages protoreflect.MessageDescriptors) []Message {
+func declared(found []protoreflect.MessageDescriptor, messages protoreflect.MessageDescriptors) []protoreflect.MessageDescriptor {
 	for _, m := range list(messages) {
 		if !m.IsMapEntry() {
 			found = declared(append(found, m), m.Messages())

@@ -7,7 +7,7 @@ import "strconv"
 // This file has the commands that the rows of table.go share, and the functions that make whole rows.
 
 // withGoroutines has the packages for the race detector. The core has no goroutines, so there it would only repeat test-long.
-const withGoroutines = `./cmd/aggrun/... ./connect ./dashboard ./dashboard/page ./spec ./internal/inquiry ./pipeline/{kafka,kafka/faults,format/records} ` +
+const withGoroutines = `./cmd/aggrun/... ./connect ./dashboard ./dashboard/page ./spec ./internal/{inquiry,benchmark/bench,tools/bench} ./pipeline/{kafka,kafka/faults,format/records} ` +
 	`./pipeline/{broker,export,worker}/... ./pipeline/startup/preflight ./pipeline/command/{audit,eval,plan,reset}`
 
 const mutantsAtNight = "it checks the tests and not aggrun, and compiles them again for each bug; mutants-apply keeps the patches up to date"

@@ -356,6 +356,11 @@ var onKafka = []check{
 		full:  `.ci/integrations/promtool`,
 	},
 	{
+		name: "workloads", doc: "the command of the page on benchmarks runs each workload through the program", pace: waiting, kafka: oneBroker, needs: []*need{aggrun},
+		full:     `go run ./internal/tools/bench --work all --records 2000 --runs 1 --warm-up 0`,
+		onlyFull: "the tool's own test runs the workloads at each commit, with its binary in place of aggrun",
+	},
+	{
 		name: "deploy", doc: "what people install: a release, go install, the image, the systemd unit, the chart, docker-compose.yaml", pace: alone, needs: []*need{python}, part: "platforms",
 		full:     `.ci/integrations/deploy/check`,
 		onlyFull: "it builds aggrun for six platforms, and Helm, crane and Compose; `test` checks the packing, the templates and the commands",

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aggrun/aggrun/internal/files/protoschema"
 	"github.com/aggrun/aggrun/pipeline/format"
+	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
 // This file reads what serializers write between the schema id and the message, to say which one it is.
@@ -17,7 +18,7 @@ import (
 var errIndexes = errors.New("the schema is Protobuf, but neither message indexes nor a message name follow the schema id")
 
 // choose returns the message that a body begins by naming, and the rest of the body.
-func choose(file *protoschema.File, body []byte) (m protoschema.Message, rest []byte, err error) {
+func choose(file *protoschema.File, body []byte) (m protoreflect.MessageDescriptor, rest []byte, err error) {
 	name, rest, named := format.CutMessageName(body)
 	if named {
 		m, err = file.Called(name)
@@ -36,7 +37,7 @@ func choose(file *protoschema.File, body []byte) (m protoschema.Message, rest []
 	return m, rest, nil
 }
 
-func chooseByIndexes(file *protoschema.File, body []byte) (protoschema.Message, []byte, error) {
+func chooseByIndexes(file *protoschema.File, body []byte) (protoreflect.MessageDescriptor, []byte, error) {
 	indexes, rest, err := cutIndexes(body)
 	if err != nil {
 		return nil, nil, err

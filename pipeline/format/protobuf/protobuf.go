@@ -23,6 +23,7 @@ import (
 	"github.com/aggrun/aggrun/internal/files/protoschema"
 	"github.com/aggrun/aggrun/pipeline/format"
 	"github.com/aggrun/aggrun/spec"
+	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
 // encoding implements format.Encoding for the messages of a file.
@@ -36,7 +37,7 @@ type registered struct {
 	encoding
 
 	mu      sync.Mutex
-	schemas map[protoschema.Message]*format.Schema
+	schemas map[protoreflect.MessageDescriptor]*format.Schema
 }
 
 // Parse parses a schema of a registry. Its root is the first message.
@@ -52,7 +53,7 @@ func Parse(text string, references []format.Reference) (*format.Schema, error) {
 	if len(file.Top()) == 0 {
 		return nil, errors.New("the schema has no message")
 	}
-	r := &registered{encoding: encoding{file: file}, schemas: map[protoschema.Message]*format.Schema{}}
+	r := &registered{encoding: encoding{file: file}, schemas: map[protoreflect.MessageDescriptor]*format.Schema{}}
 	return r.schema(file.Top()[0], r)
 }
 
@@ -80,7 +81,7 @@ func Load(f spec.SchemaFile) (*format.Schema, error) {
 }
 
 // schema makes the schema of a message of the file. as is e, or what embeds it.
-func (e *encoding) schema(m protoschema.Message, as format.Encoding) (*format.Schema, error) {
+func (e *encoding) schema(m protoreflect.MessageDescriptor, as format.Encoding) (*format.Schema, error) {
 	root, err := typeOf(m)
 	if err != nil {
 		return nil, err

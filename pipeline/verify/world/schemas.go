@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/dynamicpb"
 )
 
@@ -129,7 +130,7 @@ func (w *World) PutAs(text, topic string, partition int32, key string, at time.T
 }
 
 // FirstMessage compiles a Protobuf schema, and returns its first message.
-func (w *World) FirstMessage(schema string) protoschema.Message {
+func (w *World) FirstMessage(schema string) protoreflect.MessageDescriptor {
 	w.T.Helper()
 	file, err := protoschema.Compile(schema, protoschema.Among(nil))
 	if err != nil {
@@ -139,7 +140,7 @@ func (w *World) FirstMessage(schema string) protoschema.Message {
 }
 
 // Marshal converts a record from JSON to Protobuf.
-func (w *World) Marshal(of protoschema.Message, record string) string {
+func (w *World) Marshal(of protoreflect.MessageDescriptor, record string) string {
 	w.T.Helper()
 	m := dynamicpb.NewMessage(of)
 	if err := protojson.Unmarshal([]byte(record), m); err != nil {
