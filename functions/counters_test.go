@@ -68,7 +68,7 @@ func rateByPartitions(t Total, points []Point, n int) float64 {
 	}
 	covered := t
 	covered.End = t.Start // Every series covers an empty window, so its rate is divided by the span of its steps.
-	if len(points)/n < fewPoints || rateTime(covered, points)+2*longest < t.End-t.Start {
+	if len(points)/n < FreeSamples || rateTime(covered, points)+2*longest < t.End-t.Start {
 		return math.NaN()
 	}
 	return exactTotal("rate", covered, points)

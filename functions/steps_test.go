@@ -229,7 +229,7 @@ func TestStandstillsTakeNoMemory(t *testing.T) {
 	for i := range values {
 		values[i] = float64(i / 7 * 100)
 	}
-	if got, kept := inOneTrack(counterLimits{maxRate: 2}, everyMinute(values...)); got != values[9999] || kept > fewPoints {
+	if got, kept := inOneTrack(counterLimits{maxRate: 2}, everyMinute(values...)); got != values[9999] || kept > FreeSamples {
 		t.Errorf("the increase is %v, and %d samples are kept", got, kept)
 	}
 }

@@ -46,7 +46,7 @@ func (t *track) thin() {
 	if len(s.Marks) > 0 {
 		s.Marks = append(s.Marks[:n], s.Marks[last:]...)
 	}
-	t.limit = max(fewPoints, 2*(n+1))
+	t.limit = max(FreeSamples, 2*(n+1))
 }
 
 // thinRise does what thin would do for the commonest track, that of a counter whose samples are in order and only
@@ -54,7 +54,7 @@ func (t *track) thin() {
 func (t *track) thinRise() bool {
 	points := t.kept.Points
 	last := len(points) - 1 - LateSamples
-	if t.kind != Counter || len(t.kept.Marks) > 0 || len(points) < fewPoints || !t.reachesAll(points[0], points[last]) {
+	if t.kind != Counter || len(t.kept.Marks) > 0 || len(points) < FreeSamples || !t.reachesAll(points[0], points[last]) {
 		return false
 	}
 	before, longest := points[0], t.thinned.longest
@@ -69,7 +69,7 @@ func (t *track) thinRise() bool {
 	}
 	t.thinned = stretch{points[0].Time, points[last].Time, longest}
 	t.kept.Points = append(points[:2], points[last-2:]...)
-	t.limit = fewPoints
+	t.limit = FreeSamples
 	return true
 }
 

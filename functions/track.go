@@ -27,8 +27,9 @@ type Track interface {
 // Reset.
 func SetMaxRate(t Track, perSecond float64) { t.(*track).maxRate = perSecond }
 
-// fewPoints is how many samples a track collects before it first tries to drop some.
-const fewPoints = 64
+// FreeSamples is how many samples a track collects before it first tries to drop some. Up to that
+// number, they do not count in Kept.
+const FreeSamples = 64
 
 // track keeps the samples of one series in one pane and partition. A track of the kind Held keeps all of them. The
 // other kinds drop samples whenever their number reaches limit (see thin.go).
@@ -92,11 +93,11 @@ func AddStarted(a Accumulator, times []int64, values, starts []float64) bool {
 }
 
 // extend adds n points with any content, and returns them. A track that has more than a handful gets room
-// for fewPoints at once, which is all that most ever need.
+// for FreeSamples at once, which is all that most ever need.
 func (t *track) extend(n int) []Point {
 	at := len(t.kept.Points)
-	if at+n > max(cap(t.kept.Points), fewPoints/8) {
-		t.kept.Points = slices.Grow(t.kept.Points, max(n, fewPoints-at))
+	if at+n > max(cap(t.kept.Points), FreeSamples/8) {
+		t.kept.Points = slices.Grow(t.kept.Points, max(n, FreeSamples-at))
 	}
 	t.kept.Points = slices.Grow(t.kept.Points, n)[:at+n]
 	return t.kept.Points[at:]
@@ -107,11 +108,11 @@ func (t *track) Merge(other Accumulator) { t.kept.AppendTrack(other) }
 func (t *track) Reset() {
 	t.kept.Reset()
 	t.thinned = stretch{}
-	t.limit = fewPoints
+	t.limit = FreeSamples
 }
 
-// Room returns the capacity beyond the fewPoints samples that every track may have, as a number of 8-byte values.
-func (t *track) Room() int { return 2 * max(cap(t.kept.Points)-fewPoints, 0) }
+// Room returns the capacity beyond the FreeSamples samples that every track may have, as a number of 8-byte values.
+func (t *track) Room() int { return 2 * max(cap(t.kept.Points)-FreeSamples, 0) }
 
 func (t *track) Free() {
 	t.kept = Sequence{}
@@ -123,7 +124,7 @@ func (t *track) SetMaxGap(ns int64) { t.maxGap = ns }
 func (t *track) Points() []Point { return t.kept.Points }
 
 func (t *track) Kept() int64 {
-	if len(t.kept.Points) <= fewPoints {
+	if len(t.kept.Points) <= FreeSamples {
 		return 0
 	}
 	return 2 * int64(len(t.kept.Points))

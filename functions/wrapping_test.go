@@ -129,7 +129,7 @@ func TestWrappingCountersKeepFewSamples(t *testing.T) {
 	for i := range values {
 		values[i] = float64(i * 50 % 65536)
 	}
-	if got, kept := inOneTrack(counterLimits{modulus: 65536}, everyMinute(values...)); got != 9999*50 || kept > 3*fewPoints {
+	if got, kept := inOneTrack(counterLimits{modulus: 65536}, everyMinute(values...)); got != 9999*50 || kept > 3*FreeSamples {
 		t.Errorf("the increase is %v, and %d samples are kept", got, kept)
 	}
 }

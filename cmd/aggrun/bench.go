@@ -19,7 +19,7 @@ import (
 	"github.com/aggrun/aggrun/internal/benchmark/bench"
 	"github.com/aggrun/aggrun/internal/benchmark/compression"
 	"github.com/aggrun/aggrun/pipeline/broker/embedded"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -162,7 +162,7 @@ func (o *benchOptions) logIn(c *bench.Cluster, s streams) error {
 		return nil
 	}
 	o.Brokers, o.SourceURL, o.SinkURL = c.Brokers, c.Source, c.Sink
-	cfg := kafka.Config{Log: o.logger(s.err)}
+	cfg := supervisor.Config{Log: o.logger(s.err)}
 	err := o.Over(&cfg, &spec.Spec{}, s.env)
 	c.Kafka, c.Access = cfg.Cluster, cfg.Access
 	return err

@@ -13,7 +13,7 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/pipeline/broker/embedded"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 func devCommand(s streams) *cobra.Command {
@@ -108,7 +108,7 @@ func (o *devOptions) pipelines(ctx context.Context, cluster *embedded.Cluster, s
 	return func(ctx context.Context) error {
 		defer stop()
 		defer unlisten()
-		_, err := kafka.Run(ctx, cfg, plans)
+		_, err := supervisor.Run(ctx, cfg, plans)
 		return err
 	}, nil
 }

@@ -2,7 +2,7 @@
 
 package main
 
-import "github.com/aggrun/aggrun/pipeline/kafka"
+import "github.com/aggrun/aggrun/pipeline/worker/supervisor"
 
 // withFailpoints does nothing. The build that fails on demand is in failpoints.go.
-func withFailpoints(*kafka.Config, func(string) (string, bool)) error { return nil }
+func withFailpoints(*supervisor.Config, func(string) (string, bool)) error { return nil }

@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -23,8 +23,8 @@ func (o *inspection) bindCluster(fs *pflag.FlagSet) {
 	o.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry)
 }
 
-func (o *inspection) config(loaded *spec.Spec, s streams) (kafka.Config, error) {
-	cfg := kafka.Config{Group: o.group.over(loaded), Log: o.logger(s.err), Timing: timing, Flags: repeatFlags(o.flags)}
+func (o *inspection) config(loaded *spec.Spec, s streams) (supervisor.Config, error) {
+	cfg := supervisor.Config{Group: o.group.over(loaded), Log: o.logger(s.err), Timing: timing, Flags: repeatFlags(o.flags)}
 	if err := o.Over(&cfg, loaded, s.env); err != nil || len(cfg.Brokers) > 0 {
 		return cfg, err
 	}

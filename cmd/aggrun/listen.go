@@ -20,8 +20,8 @@ import (
 	"github.com/aggrun/aggrun/dashboard/page"
 	"github.com/aggrun/aggrun/pipeline/broker/results"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/worker/monitor"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -72,8 +72,8 @@ type observed struct {
 }
 
 // observe watches the pipelines that will run with cfg, until ctx ends.
-func observe(ctx context.Context, cfg *kafka.Config) *observed {
-	o := &observed{kafka.NewMonitor(), &dashboard.History{}, dashboard.NewReloads(time.Now())}
+func observe(ctx context.Context, cfg *supervisor.Config) *observed {
+	o := &observed{&monitor.Monitor{}, &dashboard.History{}, dashboard.NewReloads(time.Now())}
 	cfg.Monitor = o.monitor
 	go o.history.Watch(ctx, o.monitor.Pipelines)
 	return o
@@ -81,7 +81,7 @@ func observe(ctx context.Context, cfg *kafka.Config) *observed {
 
 // serve shows the page, metrics and health of the pipelines that run with cfg, until stop is
 // called. url is "" if nothing is served. It returns an error if the address is not available.
-func (l *listening) serve(ctx context.Context, o *observed, cfg *kafka.Config) (url string, stop func(), err error) {
+func (l *listening) serve(ctx context.Context, o *observed, cfg *supervisor.Config) (url string, stop func(), err error) {
 	if l.address == "" && !l.always {
 		return "", func() {}, nil
 	}
@@ -136,7 +136,7 @@ func (l *listening) routes(pages, health http.Handler) http.Handler {
 }
 
 // nameOf tells processes of a group apart.
-func nameOf(cfg *kafka.Config) string {
+func nameOf(cfg *supervisor.Config) string {
 	name := "group " + cfg.Group
 	if cfg.Instance != "" {
 		name = "worker " + cfg.Instance + " of " + name
@@ -145,7 +145,7 @@ func nameOf(cfg *kafka.Config) string {
 }
 
 // sinksOf returns the results in the sinks of the pipelines that run with cfg.
-func sinksOf(cfg *kafka.Config) (*results.Views, error) {
+func sinksOf(cfg *supervisor.Config) (*results.Views, error) {
 	cluster := cmp.Or(cfg.Cluster, &connect.Cluster{Brokers: cfg.Brokers})
 	views := &results.Views{Cluster: results.Cluster{Options: cluster.Options()}}
 	access := cfg.Access[spec.SinkRegistry]

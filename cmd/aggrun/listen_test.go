@@ -18,8 +18,8 @@ import (
 	"github.com/aggrun/aggrun/dashboard"
 	"github.com/aggrun/aggrun/internal/tools/testsize"
 	"github.com/aggrun/aggrun/pipeline/broker/embedded/testcluster"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/worker/monitor"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 // Each command of the stage that runs pipelines also serves metrics. They are read
@@ -209,14 +209,14 @@ func (s *stage) inProcess(path string) *monitor.Monitor {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	monitor, done := kafka.NewMonitor(), make(chan error, 1)
-	cfg := kafka.Config{
+	monitor, done := &monitor.Monitor{}, make(chan error, 1)
+	cfg := supervisor.Config{
 		Brokers: s.Brokers, Registries: map[string]string{"source": s.SourceRegistry, "sink": s.SinkRegistry}, Group: s.Prefix + "group",
 		Log: slog.New(slog.DiscardHandler), Monitor: monitor, Fatal: func(err error) { panic(err) },
 	}
 	ctx, stop := context.WithCancel(s.context())
 	go func() {
-		_, err := kafka.Run(ctx, cfg, plans)
+		_, err := supervisor.Run(ctx, cfg, plans)
 		done <- err
 	}()
 	s.t.Cleanup(func() {

@@ -17,7 +17,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/pipeline/command/plan"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -142,7 +142,7 @@ func (o *planOptions) report(ctx context.Context, s streams) (*plan.Report, erro
 	if err != nil {
 		return nil, err
 	}
-	cfg := kafka.Config{Registries: map[string]string{}, Flags: repeatFlags(o.flags)}
+	cfg := supervisor.Config{Registries: map[string]string{}, Flags: repeatFlags(o.flags)}
 	for name, r := range loaded.Registries {
 		cfg.Registries[name] = r.URL
 	}

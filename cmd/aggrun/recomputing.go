@@ -11,7 +11,7 @@ import (
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/connection"
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -36,8 +36,8 @@ func (o *recomputing) bindCluster(fs *pflag.FlagSet) {
 }
 
 // config returns the configuration for some of all loaded plans.
-func (o *recomputing) config(s streams, loaded *spec.Spec, plans, all []*planner.Plan, log io.Writer) (cfg kafka.Config, err error) {
-	cfg = kafka.Config{Group: o.group.over(loaded), Writers: all, Log: o.logger(log), Fatal: fatal(s), Timing: timing}
+func (o *recomputing) config(s streams, loaded *spec.Spec, plans, all []*planner.Plan, log io.Writer) (cfg supervisor.Config, err error) {
+	cfg = supervisor.Config{Group: o.group.over(loaded), Writers: all, Log: o.logger(log), Fatal: fatal(s), Timing: timing}
 	cfg.Flags = repeatFlags(o.flags)
 	if cfg.CompleteFrom, err = o.completeFrom.over(plans); err != nil {
 		return cfg, err

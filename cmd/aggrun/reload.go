@@ -14,7 +14,6 @@ import (
 
 	"github.com/aggrun/aggrun/dashboard"
 	"github.com/aggrun/aggrun/internal/report/finding"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -42,7 +41,7 @@ type reloader struct {
 }
 
 // attach makes the Run of cfg reload at each signal, until ctx ends.
-func (r reloader) attach(ctx context.Context, cfg *kafka.Config, signals <-chan os.Signal) {
+func (r reloader) attach(ctx context.Context, cfg *supervisor.Config, signals <-chan os.Signal) {
 	requests, log, monitor := make(chan supervisor.Reload), cfg.Log, cfg.Monitor
 	cfg.Reloads = requests
 	r.specs.flags = nil // its notes are no lines of a log

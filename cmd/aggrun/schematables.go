@@ -14,7 +14,7 @@ import (
 	"github.com/aggrun/aggrun/internal/report/words"
 	"github.com/aggrun/aggrun/pipeline/command/plan"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 // tableSchemas are the flags that only schema tables has.
@@ -42,7 +42,7 @@ func (o *tableSchemas) print(ctx context.Context, s streams, of *inspection) err
 		return err
 	}
 	options.Offline = o.Offline || o.Schemas != ""
-	var cfg kafka.Config
+	var cfg supervisor.Config
 	if !options.Offline {
 		cfg, err = of.config(loaded, s)
 		options.Offline = errors.Is(err, connection.ErrNoBrokers)

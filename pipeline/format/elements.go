@@ -18,17 +18,15 @@ var everyStep = Step{Index: -1}
 type Elements struct {
 	Dest // its form is that of each element, its slot is in the texts
 
-	Item  *Wanted // what is read of each element, if there is a schema
-	rules *stream.ArrayRules
+	Item *Wanted // what is read of each element, if there is a schema
+	// Rules are those of the column, or empty ones if it has none.
+	Rules *stream.ArrayRules
 }
-
-// RulesOf returns the rules of a column of elements, or empty ones if it has none.
-func RulesOf(e *Elements) *stream.ArrayRules { return e.rules }
 
 // ElementsOf returns the destination of a column whose path has [*].
 func ElementsOf(c stream.Column) Elements {
-	e := Elements{Dest: Dest{Path: c.Path, Form: c.Form, Slot: c.Slot, missing: c.Missing}, rules: cmp.Or(c.Array, &stream.ArrayRules{})}
-	if e.rules.Elements == stream.EachElement { // Errors name the field as the spec does.
+	e := Elements{Dest: Dest{Path: c.Path, Form: c.Form, Slot: c.Slot, missing: c.Missing}, Rules: cmp.Or(c.Array, &stream.ArrayRules{})}
+	if e.Rules.Elements == stream.EachElement { // Errors name the field as the spec does.
 		e.Path = strings.TrimSuffix(c.Path, stream.Every) + stream.Each
 	}
 	return e
@@ -80,7 +78,7 @@ func (t *Cursor) AppendElement(e *Elements) {
 // EndElements stores what was appended to the arena since it had a length.
 func (t *Cursor) EndElements(e *Elements, from int) error {
 	row := t.Out.Arena[from:]
-	for _, position := range e.rules.Excluded {
+	for _, position := range e.Rules.Excluded {
 		if position < len(row)/stream.NumberSize {
 			stream.AppendElementNumber(row[:position*stream.NumberSize], math.NaN())
 		}
@@ -92,7 +90,7 @@ func (t *Cursor) EndElements(e *Elements, from int) error {
 // leaves out none.
 func (t *Cursor) StoreElements(e *Elements, row []byte) error {
 	length := len(row) / stream.NumberSize
-	if e.rules.Elements == stream.EachElement && length > stream.MaxElements {
+	if e.Rules.Elements == stream.EachElement && length > stream.MaxElements {
 		return &FieldError{Path: strings.TrimSuffix(e.Path, stream.Each), Err: fmt.Errorf("the array has %s elements, but [:] "+
 			"allows at most %s; use [*] or a range for this array, or add it to exclude_fields",
 			words.Number(length), words.Number(stream.MaxElements))}

@@ -73,7 +73,7 @@ func ExplainOutdated() string {
 
 // windowsOf names the span of the windows that lack the late records of a loss.
 func windowsOf(l *engine.Loss) string {
-	windows := l.Windows()
+	windows := l.Windows
 	return "from " + moment(windows.From) + " to " + moment(windows.To)
 }
 
@@ -81,7 +81,7 @@ func windowsOf(l *engine.Loss) string {
 func lateAdvice(l *engine.Loss, s *spec.Pipeline) string {
 	const raiseLimit = "A limit has closed windows before the default wait was over, so raise the one that the problem " +
 		"wait-shortened names."
-	switch l.RowsClosedEarly() {
+	switch l.RowsClosedEarly {
 	case 0:
 		return disorderAdvice(l, s)
 	case l.Rows:

@@ -14,7 +14,6 @@ import (
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -117,7 +116,7 @@ func (j Job) aggregate(ctx context.Context, log *slog.Logger, m *meter) (Sample,
 	cfg := j.config(plan, log, m)
 	cfg.UntilEnd = true
 	cfg.CloseOpen = j.CloseOpen
-	reports, err := kafka.Run(ctx, cfg, []*planner.Plan{plan})
+	reports, err := supervisor.Run(ctx, cfg, []*planner.Plan{plan})
 	if err == nil {
 		err = ctx.Err()
 	}
@@ -142,13 +141,13 @@ func (j Job) plan(name, sinks string, topics []string) (*planner.Plan, error) {
 }
 
 // config returns the configuration of one pipeline. Its clients report to the hook.
-func (j Job) config(plan *planner.Plan, log *slog.Logger, hook kgo.Hook) kafka.Config {
+func (j Job) config(plan *planner.Plan, log *slog.Logger, hook kgo.Hook) supervisor.Config {
 	registries := map[string]string{spec.SourceRegistry: j.Source, spec.SinkRegistry: j.Sink}
 	access := map[string]*connect.Registry{spec.SinkRegistry: j.Access[spec.SinkRegistry], spec.SourceRegistry: j.Access[spec.SourceRegistry]}
 	for _, s := range plan.Spec.Sources {
 		registries[s.Registry], access[s.Registry] = j.Source, j.Access[spec.SourceRegistry]
 	}
-	return kafka.Config{
+	return supervisor.Config{
 		Brokers: j.Brokers, Cluster: j.Kafka, Registries: registries, Access: access, Group: plan.Spec.Name,
 		Start: &spec.Start{Kind: spec.StartEarliest},
 		Log:   log, Options: []kgo.Opt{kgo.WithHooks(hook)},

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
 // idleName returns the name of idle pipeline i of a bench.
@@ -82,8 +82,8 @@ func (j Job) idlePlans() (plans []*planner.Plan, err error) {
 	return plans, nil
 }
 
-func (s *standby) run(ctx context.Context, cfg kafka.Config, plans []*planner.Plan) {
-	_, err := kafka.Run(ctx, cfg, plans)
+func (s *standby) run(ctx context.Context, cfg supervisor.Config, plans []*planner.Plan) {
+	_, err := supervisor.Run(ctx, cfg, plans)
 	if ctx.Err() != nil {
 		return
 	}

@@ -53,7 +53,7 @@ type Finding struct {
 	PastMessage   string // see Afterwards
 	Cause         string // see CausedBy
 
-	inspects bool    // see Inspecting
+	Inspects bool    // see Inspecting
 	quotes   []quote // see Quoting
 
 	// AlwaysNews keeps `aggrun plan` from turning a warning into a note because the spec has not changed.

@@ -55,12 +55,9 @@ func (f Finding) RunForAll(command string) Finding {
 
 // Inspecting is like RunForAll, for a command that changes nothing and only shows what the problem has affected.
 func (f Finding) Inspecting(command string) Finding {
-	f.inspects = true
+	f.Inspects = true
 	return f.RunForAll(command)
 }
-
-// Inspects reports whether the command of f was set by Inspecting.
-func (f Finding) Inspects() bool { return f.inspects }
 
 // Itemize returns f as a finding that gets its own line in the log, however many similar ones there are. It is for
 // facts that are needed for a repair and cannot be found out later, such as which windows were left out.

@@ -2,7 +2,7 @@
 // `aggrun status`. A list stays short with any number of shards and workers, because it has at most two entries for each
 // window size and cause: one for the open windows, and one for those that have not begun yet.
 //
-//	shards -> status.WindowsWithWarnings -> List -> the page, and status.json -> the List of several workers
+//	shards -> Entry -> List -> the page, and status.json -> the List of several workers
 //
 // Written is a similar list of the windows that are already in their sinks.
 package outlook

@@ -97,7 +97,7 @@ func trimmed(examples []finding.Finding) []finding.Finding {
 // shareCommand gives the command of f to the findings whose actions refer to the same kind of command.
 func shareCommand(all []finding.Finding, f finding.Finding) {
 	for i := range all {
-		if all[i].Inspects() == f.Inspects() {
+		if all[i].Inspects == f.Inspects {
 			all[i].Command = f.Command
 		}
 	}

@@ -182,7 +182,7 @@ func (b *Board) logCleared(e *entry) {
 // repairOf returns the command of a finding, unless it repairs nothing. The log repeats a problem whenever its repair
 // changes, which is not worth doing for a command that only looks.
 func repairOf(f finding.Finding) string {
-	if f.Inspects() {
+	if f.Inspects {
 		return ""
 	}
 	return f.Command
@@ -196,7 +196,7 @@ func attributes(f finding.Finding) []any {
 		taken[pair[0]] = true
 	}
 	action := f.Action
-	if f.Inspects() {
+	if f.Inspects {
 		action = Example{Action: f.Action, Command: f.Command}.Text()
 	}
 	help := ""

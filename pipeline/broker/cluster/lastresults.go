@@ -26,11 +26,6 @@ const (
 	SinkLimit = 2 * time.Minute
 )
 
-// MayBeUnordered reports whether the last result in a sink of the plan need not be the latest. Under
-// shard: partition, shards share a sink and do not wait for each other. The plan's own shard does not
-// tell: an earlier version, or another pipeline with the same groups, may have written the results.
-func MayBeUnordered(plan *planner.Plan) bool { return plan.MayShardByPartition() }
-
 // LastWindows returns the end of the latest window of which a sink has a result of the plan's pipeline,
 // ns. Sinks without one are left out. trimmed lists those of them that have lost records.
 func (c *Client) LastWindows(ctx context.Context, plan *planner.Plan, sinks []string, limit time.Duration, log *slog.Logger) (last map[string]int64, trimmed []string, err error) {
@@ -86,7 +81,9 @@ func raise(ends map[string]int64, sink string, end int64) {
 // LastResults is LastWritten for those who look for the latest of the plan's windows. If results may be out
 // of order, the search goes on after a wanted one, as far back as timestamps leave room for a later window.
 func (c *Client) LastResults(ctx context.Context, plan *planner.Plan, sinks []string, limit time.Duration, log *slog.Logger, wanted func(*kgo.Record) (bool, error)) (trimmed []string, err error) {
-	if !MayBeUnordered(plan) {
+	// Under shard: partition, shards share a sink and do not wait for each other, so its last result need not be the latest.
+	// The plan's own shard does not tell, since an earlier version or another pipeline may have written the results.
+	if !plan.MayShardByPartition() {
 		plan = nil
 	}
 	return c.search(ctx, plan, sinks, limit, log, wanted)

@@ -199,7 +199,7 @@ func (r *run) conclude() error {
 	}
 	useless := true
 	for _, s := range r.rig.Stages {
-		a, fates := r.accounts[s], s.Fates(r.Topic)
+		a, fates := r.accounts[s], s.Outcomes(r.Topic)
 		if s.Topics[r.Topic] > 0 {
 			r.explain(s, a, fates)
 			if warning := a.repeated.warning(); warning != "" {
@@ -237,7 +237,7 @@ func (r *run) conclude() error {
 func (a *account) alwaysNull(s *localrun.Stage) []finding.Finding {
 	used := map[int]bool{}
 	for topic := range s.Topics {
-		if source, _ := s.Plan.SourceOf(topic); s.Fates(topic).Aggregated > 0 {
+		if source, _ := s.Plan.SourceOf(topic); s.Outcomes(topic).Aggregated > 0 {
 			used[source] = true
 		}
 	}

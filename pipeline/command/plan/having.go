@@ -29,7 +29,7 @@ func (v *version) havingMeaning() meaning {
 	if having == nil {
 		return meaning{}
 	}
-	return meaningOf(having.Tree(), literal)
+	return meaningOf(having.Tree, literal)
 }
 
 // topMeaning leaves out top.rank, which is reported like any other field of the results.
@@ -41,7 +41,7 @@ func (v *version) topMeaning() meaning {
 	write := func(parts []string) string {
 		return specfields.TopText(&spec.Top{N: top.N, By: parts[0], Per: top.Per, Ties: top.Ties})
 	}
-	return composed(write, meaningOf(v.Plan.TopBy.Tree(), literal))
+	return composed(write, meaningOf(v.Plan.TopBy.Tree, literal))
 }
 
 func (v *version) leavesOutResults() bool { return v.Plan.LeavesOutResults() }

@@ -40,7 +40,7 @@ func (l *List) Delete(ctx context.Context) error {
 	return l.awaitGone(ctx)
 }
 
-// checkUnchanged fails if a worker has started or a record was written since Find: a question can wait long for its answer.
+// checkUnchanged fails if a worker has started or a record was written since Run: a question can wait long for its answer.
 func (l *List) checkUnchanged(ctx context.Context) error {
 	if err := l.refuseWorkers(ctx); err != nil {
 		return err

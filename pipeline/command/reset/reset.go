@@ -3,7 +3,7 @@
 //
 //	plans -> Run -> List -> List.Warnings and List.Notes, for the user to confirm -> List.Delete
 //
-// Find changes nothing. It collects everything that has one of the pipeline's names, and then spares each item unless
+// Run itself changes nothing. It collects everything that has one of the pipeline's names, and then spares each item unless
 // there is evidence that this pipeline created it on this cluster. A matching name is not enough, and neither is the
 // header of a record, because replicators such as MirrorMaker copy headers. The evidence depends on the item:
 //
@@ -20,7 +20,7 @@
 //     (subjects.go).
 //
 // The List gives the reason for each item that is kept. If a reset would delete something that a running worker or a
-// downstream pipeline still uses, Find refuses the entire reset.
+// downstream pipeline still uses, Run refuses the entire reset.
 package reset
 
 import (

@@ -38,9 +38,6 @@ func (c *Checkpoint) EditedThrough() int64 {
 	return editedThrough
 }
 
-// BackdatedTables returns the dated lookups that may give other values now for records of a position's final windows.
-func (pos *Position) BackdatedTables() []TableMark { return pos.backdatedTables }
-
 // locateEdits gives each position the edited-through time of its shard. committedThrough has the time of each shard.
 func (r Rules) locateEdits(
 	positions []Position, committed map[stream.Partition]Committed, committedThrough map[string]int64,
@@ -71,14 +68,14 @@ func (r Rules) locateEdits(
 
 	for i := range positions {
 		pos := &positions[i]
-		pos.backdatedTables = backdated[pos.Partition]
+		pos.BackdatedTables = backdated[pos.Partition]
 		if t, known := editedThrough[r.Shard(pos.Partition)]; known {
 			pos.Checkpoint.Sections[SectionEdited] = EditedSection(t)
 		}
 	}
 }
 
-// backdatedTables returns the dated lookups that may give other values now for the records that a commit has read of
+// BackdatedTables returns the dated lookups that may give other values now for the records that a commit has read of
 // the windows that end by committedThrough.
 func (r Rules) backdatedTables(topic string, stored *Checkpoint, committedThrough int64) (backdated []TableMark) {
 	edited := r.editedTables(topic, stored)
@@ -100,7 +97,7 @@ func (r Rules) backdatedTables(topic string, stored *Checkpoint, committedThroug
 
 // keepsOldDatedRows reports whether the open windows of a position continue across an edit of dated tables alone.
 func keepsOldDatedRows(pos *Position) bool {
-	return pos.Takeover != nil && pos.Takeover.Outcome == OldTables && !hasUndated(pos.editedTables)
+	return pos.Takeover != nil && pos.Takeover.Outcome == OldTables && !hasUndated(pos.EditedTables)
 }
 
 func hasUndated(marks []TableMark) bool {

@@ -81,7 +81,7 @@ var changeOfHash = map[string]Difference{
 	specfields.HashSmallSample: OtherLimits, // A snapshot lacks the values that a larger min_sample_size needs.
 	specfields.HashOperations:  SameRows,
 	specfields.HashAggregates:  SameRows,
-	specfields.HashTables:      SameRows, // editedTables is more exact.
+	specfields.HashTables:      SameRows, // EditedTables is more exact.
 	specfields.HashMaxFuture:   OtherLimits,
 	specfields.HashMaxGroups:   OtherLimits,
 	OtherRelease:               OtherLimits, // No upgrade may cost an open window.

@@ -62,8 +62,9 @@ type Origin struct {
 	// State has the offsets of the state topic, or is nil if they are not known.
 	State *state.Extent
 
-	// unreadable has the last record of each partition that has lost its schema, if AcceptOffsets accepts that loss.
-	unreadable map[stream.Partition]*Unreadable
+	// Unreadable has the last record of each partition that has lost its schema, if AcceptOffsets accepts that loss. Locate
+	// then skips the windows that may need these records.
+	Unreadable map[stream.Partition]*Unreadable
 }
 
 // isAddedSinceCheck reports whether a partition is younger than RecreatedEarlier, which a process keeps for as long as it

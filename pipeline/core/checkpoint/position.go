@@ -70,10 +70,10 @@ type Position struct {
 	// change is how much this version's state differs from that of the version that made the commit. It is SameRows,
 	// which means no difference, if there is no commit.
 	change Difference
-	// editedTables has the lookups whose rows differ from those that the commit has used (tables.go).
-	editedTables []TableMark
-	// backdatedTables has the dated ones among them whose edit may concern final windows (backdated.go).
-	backdatedTables []TableMark
+	// EditedTables has the lookups whose rows differ from those that the commit has used (tables.go).
+	EditedTables []TableMark
+	// BackdatedTables has the dated ones among them whose edit may concern final windows (backdated.go).
+	BackdatedTables []TableMark
 	// keptStart says that open windows continue although the commit was made with other time zone data. Then
 	// Checkpoint.CommittedThrough may have moved forward to where this process has the same boundary, which skips no window.
 	keptStart bool

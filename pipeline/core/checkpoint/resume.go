@@ -160,7 +160,7 @@ func (r Rules) resume(p stream.Partition, c Committed, b Bounds, o Origin) (Posi
 		Metadata:              c.Metadata,
 		Epoch:                 c.Epoch,
 		change:                change,
-		editedTables:          r.editedTables(p.Topic, &k),
+		EditedTables:          r.editedTables(p.Topic, &k),
 		Incomplete:            stream.None,
 		Snapshot:              snapshot,
 		NoSnapshot:            whyNoSnapshot,

@@ -117,7 +117,7 @@ func EditedSince(old, marks []TableMark) (edited []TableMark) {
 	return edited
 }
 
-// editedTables returns the lookups that may give other values now for the records that a commit has read.
+// EditedTables returns the lookups that may give other values now for the records that a commit has read.
 func (r Rules) editedTables(topic string, stored *Checkpoint) []TableMark {
 	if r.Tables == nil {
 		return nil
@@ -138,6 +138,3 @@ func (r Rules) editSparesOpenWindows(pos *Position) bool {
 	onlyTables := slices.Equal(stored.changedHashes(r.Fingerprint, r.Settings), []string{specfields.HashTables})
 	return onlyTables && !r.otherZoneData(stored) && r.lastEndOf(stored.Largest) <= stored.CommittedThrough
 }
-
-// EditedTables returns the lookups that may give other values now for the records before a position.
-func (pos *Position) EditedTables() []TableMark { return pos.editedTables }

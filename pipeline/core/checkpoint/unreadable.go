@@ -53,14 +53,10 @@ func (pos *Position) replays(offset int64) bool {
 	return pos.Checkpoint.Replay <= offset && offset < pos.Offset
 }
 
-// AcceptUnreadable makes Locate skip the windows that may need unreadable records. last has the last such record of
-// each partition, and the origin keeps that map.
-func (o *Origin) AcceptUnreadable(last map[stream.Partition]*Unreadable) { o.unreadable = last }
-
 // IsAccepted reports whether err is about an unreadable record whose windows Locate now skips.
 func (o Origin) IsAccepted(err error) bool {
 	met, ok := errors.AsType[*Unreadable](err)
-	return ok && o.unreadable[met.Partition] != nil && o.unreadable[met.Partition].Offset >= met.Offset
+	return ok && o.Unreadable[met.Partition] != nil && o.Unreadable[met.Partition].Offset >= met.Offset
 }
 
 // skipUnreadable makes the shards whose replay has unreadable records skip all windows that can hold these.
@@ -68,7 +64,7 @@ func (r Rules) skipUnreadable(positions []Position, bounds map[stream.Partition]
 	skippedThrough := map[string]int64{} // by shard
 	for i := range positions {
 		pos := &positions[i]
-		last := o.unreadable[pos.Partition]
+		last := o.Unreadable[pos.Partition]
 		ofEarlierTopic := o.Recreated[pos.Topic] != 0 // The origin outlives a topic, whose offsets are then used again.
 		if last == nil || ofEarlierTopic || !pos.replays(last.Offset) {
 			continue

@@ -20,7 +20,7 @@ type missingAddend struct{ path, name string }
 // CountLeftOut counts the rows of a batch for LeftOutNotes.
 func (c *Check) CountLeftOut(b *stream.Batch) {
 	source := c.sourceOf(b)
-	hasOperands := func(s step) bool { return len(s.Computation.Operands()) > 0 }
+	hasOperands := func(s step) bool { return len(s.Computation.Operands) > 0 }
 	if len(b.Offsets) == 0 || !slices.ContainsFunc(source.steps, hasOperands) {
 		return
 	}
@@ -29,7 +29,7 @@ func (c *Check) CountLeftOut(b *stream.Batch) {
 	inBatch := map[missingAddend]int{}
 	// A missing value matters wherever an unread one would.
 	source.follow(expression.Unread, func(s step, own []expression.Need) {
-		for _, o := range s.Computation.Operands() {
+		for _, o := range s.Computation.Operands {
 			if n := s.rowsLacking(o, own); n > 0 {
 				missing := missingAddend{s.Path, source.source.InExpression(o.Name)}
 				inBatch[missing] = max(inBatch[missing], n)
@@ -54,7 +54,7 @@ func (s *step) rowsLacking(addend planner.Operand, own []expression.Need) (n int
 		for row, need := range needs {
 			hasValue := func(o planner.Operand) bool { return !math.IsNaN(s.in.Numbers[o.Slot][row]) }
 			isLeftOut := own[row] == expression.Needed && math.IsNaN(values[row])
-			if isLeftOut && need == expression.Needed && !hasValue(addend) && slices.ContainsFunc(s.Computation.Operands(), hasValue) {
+			if isLeftOut && need == expression.Needed && !hasValue(addend) && slices.ContainsFunc(s.Computation.Operands, hasValue) {
 				n++
 			}
 		}

@@ -150,9 +150,9 @@ func (s *shard) recordLateLoss(p *partition, why Reason, offset, records, rows, 
 		From: s.plan.StartOf(s.plan.FirstEnd(pane)),
 		To:   min(s.plan.LastEnd(pane), s.committedThrough),
 	}
-	loss.gap = loss.gap.With(finalWindows)
+	loss.Windows = loss.Windows.With(finalWindows)
 	if why == Late && s.wasClosedEarly(p, pane) {
-		loss.closedEarly += rows
+		loss.RowsClosedEarly += rows
 	} else if why == Late {
 		s.blameDisorder(p, loss, rows, pane)
 	}
@@ -206,7 +206,7 @@ func (s *shard) lastWrittenWithout(p *partition) int64 {
 func (s *shard) blameIdle(p *partition, loss *Loss, pane int64) {
 	loss.silence = max(loss.silence, p.idle.silence.length)
 	firstWindowEnd := s.plan.NextEnd(pane, s.skippedThrough())
-	loss.gap = loss.gap.With(Gap{From: s.plan.StartOf(firstWindowEnd), To: s.lastWrittenWithout(p)})
+	loss.Windows = loss.Windows.With(Gap{From: s.plan.StartOf(firstWindowEnd), To: s.lastWrittenWithout(p)})
 }
 
 // Gap is a range of event time, in ns, with windows that lack records. The zero Gap is empty. In a Loss, it reaches
@@ -229,7 +229,7 @@ func (g Gap) With(other Gap) Gap {
 // covers only the records that were committed since the last call. The worker's owner uses it to suggest a repair of
 // these windows.
 func (size *Size) TakeGap() Gap {
-	gap := size.losses[Idle].gap
-	size.losses[Idle].gap = Gap{}
+	gap := size.losses[Idle].Windows
+	size.losses[Idle].Windows = Gap{}
 	return gap
 }

@@ -65,9 +65,9 @@ func TestLateAfterIdle(t *testing.T) {
 		lost := c.play(t, 10*time.Second)
 		l := &lost[Idle]
 		silence, alone := l.Silence()
-		if want := (Gap{(today + c.from) * 1e9, (today + c.to) * 1e9}); l.Records != c.records || silence/1e9 != c.silence || !alone || l.gap != want || lost[Late].Records > 0 {
+		if want := (Gap{(today + c.from) * 1e9, (today + c.to) * 1e9}); l.Records != c.records || silence/1e9 != c.silence || !alone || l.Windows != want || lost[Late].Records > 0 {
 			t.Errorf("%s: %d records after a silence of %d s, from %d s to %d s, and %d that ask for grace",
-				name, l.Records, silence/1e9, l.gap.From/1e9-today, l.gap.To/1e9-today, lost[Late].Records)
+				name, l.Records, silence/1e9, l.Windows.From/1e9-today, l.Windows.To/1e9-today, lost[Late].Records)
 		}
 		enough := time.Duration(silence) + time.Second
 		if c.empty {

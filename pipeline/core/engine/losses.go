@@ -49,17 +49,18 @@ type Loss struct {
 	// Bucket i counts those that needed at most smallestGraceBucket << i, and more than the bucket before allows. The
 	// last bucket has all that needed more than about six days.
 	byGraceNeeded [graceBuckets]int64
-	// mostGraceNeeded is the largest value in that histogram, in ns.
-	mostGraceNeeded int64
+	// LongestDelay is how long after its window had closed the latest row has arrived, in ns of event time. It
+	// is 0 unless the rows were lost under Late.
+	LongestDelay int64
 	// silence is what Silence returns as the length.
 	silence int64
-	// gap is the range of the windows that lack the rows, if these are late.
-	gap Gap
+	// Windows is the range of event time with the windows that lack the late records.
+	Windows Gap
 	// senders counts the late rows by group or key.
 	senders senders
-	// closedEarly counts the rows under Late that the full wait would have saved, had a limit not shortened it. They are
-	// not in byGraceNeeded.
-	closedEarly int64
+	// RowsClosedEarly counts the rows that are late only because a limit had shortened the default wait. They are not in
+	// byGraceNeeded.
+	RowsClosedEarly int64
 }
 
 // These constants give the buckets of Loss.byGraceNeeded.
@@ -67,16 +68,6 @@ const (
 	smallestGraceBucket = int64(125e6) // in ns
 	graceBuckets        = 24
 )
-
-// Windows returns the range of event time with the windows that lack the late records of a loss.
-func (l *Loss) Windows() Gap { return l.gap }
-
-// LongestDelay returns how long after its window had closed the latest row of a loss has arrived, in ns of event time. It
-// is 0 unless the rows were lost under Late.
-func (l *Loss) LongestDelay() int64 { return l.mostGraceNeeded }
-
-// RowsClosedEarly returns how many rows of a loss are late only because a limit had shortened the default wait.
-func (l *Loss) RowsClosedEarly() int64 { return l.closedEarly }
 
 // Silence returns the longest time, in ns, that a partition was silent while the windows of the late records were
 // closed without it. The length is 0 if that never happened, and can be UnknownSilence or EmptySilence. alone reports
@@ -93,7 +84,7 @@ func (l *Loss) Grace() int64 {
 	savedRows := int64(0)
 	for i, rows := range l.byGraceNeeded[:graceBuckets-1] {
 		savedRows += rows
-		if savedRows > 0 && 10*savedRows >= 9*(l.Rows-l.closedEarly) {
+		if savedRows > 0 && 10*savedRows >= 9*(l.Rows-l.RowsClosedEarly) {
 			return smallestGraceBucket << i
 		}
 	}
@@ -123,7 +114,7 @@ func (l *Loss) noteGraceNeeded(rows, moreGrace int64) {
 	// Each bucket reaches twice as far as the one before, so the number of bits gives its index.
 	bucket := min(bits.Len64(uint64(multiples)), graceBuckets-1)
 	l.byGraceNeeded[bucket] += rows
-	l.mostGraceNeeded = max(l.mostGraceNeeded, moreGrace)
+	l.LongestDelay = max(l.LongestDelay, moreGrace)
 }
 
 // Add adds other to l. The examples of other replace those of l, so that a warning names a recent record.
@@ -137,11 +128,11 @@ func (l *Losses) Add(other *Losses) {
 		sum.Records += more.Records
 		sum.Rows += more.Rows
 		sum.Example = more.Example
-		sum.mostGraceNeeded = max(sum.mostGraceNeeded, more.mostGraceNeeded)
+		sum.LongestDelay = max(sum.LongestDelay, more.LongestDelay)
 		sum.silence = max(sum.silence, more.silence)
-		sum.gap = sum.gap.With(more.gap)
+		sum.Windows = sum.Windows.With(more.Windows)
 		sum.senders.merge(&more.senders)
-		sum.closedEarly += more.closedEarly
+		sum.RowsClosedEarly += more.RowsClosedEarly
 		for bucket, rows := range more.byGraceNeeded {
 			sum.byGraceNeeded[bucket] += rows
 		}

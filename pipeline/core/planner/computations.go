@@ -15,7 +15,9 @@ type Computation struct {
 	Spread *Spread                // as in Argument
 	Keys   []expression.Read      // what chooses the row of a lookup table
 
-	operands []Operand // see Operands
+	// Operands is the numbers that a computation reads. It is nil unless one of them is added or subtracted, and there is
+	// another one.
+	Operands []Operand
 
 	IsFilter   bool
 	InResults  bool // an aggregate, a group, a series or unique takes its values as they are
@@ -28,10 +30,6 @@ type Operand struct {
 	Slot     int  // in the Numbers of the expression's input
 	IsAddend bool // it is added or subtracted, by itself or as a factor, so 0 is a likely default
 }
-
-// Operands returns the numbers that a computation reads. It is nil unless one of them is added or subtracted, and there is
-// another one.
-func (c Computation) Operands() []Operand { return c.operands }
 
 // operandsOf finds the operands of an expression. slot is the function that the expression was compiled with.
 func operandsOf(tree *expression.Tree, checked *expression.Checked, slot func(expression.Read) int) (all []Operand) {
@@ -65,7 +63,7 @@ func addendsOf(part expression.Part, inSum bool) (names []string) {
 func (p *Plan) Computations(s *Source) (all []Computation) {
 	keys := derivedReads(slices.Concat(s.Groups, s.Matches, s.Unique.by))
 	for _, in := range s.instances {
-		c := Computation{Path: s.Spec.Path + ".derive." + in.name, Expr: in.expr, operands: in.operands}
+		c := Computation{Path: s.Spec.Path + ".derive." + in.name, Expr: in.expr, Operands: in.operands}
 		if in.lookup != nil {
 			c = Computation{Path: in.lookup.Path, Keys: in.checked.Reads}
 		}
@@ -80,7 +78,7 @@ func (p *Plan) Computations(s *Source) (all []Computation) {
 		in := p.Inputs[i]
 		apart := in.Text || in.ranks || tellsApart(in.Kinds)
 		if arg.Expr != nil {
-			all = append(all, Computation{Path: arg.at, Expr: arg.Expr, Spread: arg.Spread, operands: arg.operands, InResults: true, TellsApart: apart})
+			all = append(all, Computation{Path: arg.at, Expr: arg.Expr, Spread: arg.Spread, Operands: arg.operands, InResults: true, TellsApart: apart})
 		} else if j := s.ComputationOf(expression.Read{Name: arg.derived.name, Type: arg.derived.as}); j >= 0 {
 			all[j].InResults = true
 			all[j].TellsApart = all[j].TellsApart || apart

@@ -43,8 +43,9 @@ type ResultRead struct {
 type ResultExpression struct {
 	*expression.Expression
 	Path, Text string // as in the spec
-	tree       *expression.Tree
-	Reads      []ResultRead
+	// Tree is the tree of having or of top.by.
+	Tree  *expression.Tree
+	Reads []ResultRead
 }
 
 // ResultExpressions returns those of having and top.by that the plan has, in this order.
@@ -121,7 +122,7 @@ func (p *Plan) compileOverResults(
 	if err != nil {
 		return nil, p.inExpression(at, err)
 	}
-	e := &ResultExpression{Path: at, Text: text, tree: tree}
+	e := &ResultExpression{Path: at, Text: text, Tree: tree}
 	e.Expression = checked.Compile(func(r expression.Read) int {
 		read := reads[r.Name]
 		read.Read = r

@@ -90,7 +90,7 @@ func (p *Plan) compileLasting() spec.Errors {
 		return nil
 	}
 	c := lastingChecker{Plan: p}
-	p.Lasting = c.condition(p.Having.tree.Root(), false)
+	p.Lasting = c.condition(p.Having.Tree.Root(), false)
 	return c.errs
 }
 

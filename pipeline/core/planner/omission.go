@@ -31,15 +31,11 @@ type Omission struct {
 	Write   advice.Advice // the settings that aggregate them, if there are any
 	Within  string        // if some are in an array of objects: what within would be if each of these is a reading
 
-	addsEach bool
-	renames  string
+	// AddsEach says whether the advice of an omission adds an item with [:] to fields.
+	AddsEach bool
+	// Renames is a sentence that says which results the advice of an omission renames, or "".
+	Renames string
 }
-
-// AddsEach reports whether the advice of an omission adds an item with [:] to fields.
-func (o Omission) AddsEach() bool { return o.addsEach }
-
-// Renames returns a sentence that says which results the advice of an omission renames, or "".
-func (o Omission) Renames() string { return o.renames }
 
 // News returns the numbers that are not aggregated and were not returned before, by concern, the
 // gravest first. A number comes again only if its concern has grown.
@@ -48,8 +44,8 @@ func (c *Coverage) News() (all []Omission) {
 		if len(places) > 0 && (c.told < maxTold || Concern(i) == Partial) {
 			added := c.advise(places)
 			o := Omission{Concern: Concern(i), Write: c.plan.Spec.Advise(added.edits()...)}
-			o.addsEach = arrayfield.Selects(added.fields, stream.Each)
-			o.renames = c.renaming(added)
+			o.AddsEach = arrayfield.Selects(added.fields, stream.Each)
+			o.Renames = c.renaming(added)
 			for _, at := range places {
 				o.Paths = append(o.Paths, c.pathOf(at))
 				o.Within = cmp.Or(o.Within, c.source.rowsAt(at.leaf))

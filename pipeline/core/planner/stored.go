@@ -108,7 +108,8 @@ func (p *Plan) readLayout(source int, link []byte) (l storedLayout, err error) {
 	}
 	s := p.Sources[source]
 	if d == nil {
-		d = &shape.Description{Shape: shape.WithArrays(p.Shape(source), false)}
+		d = &shape.Description{Shape: p.Shape(source)}
+		d.HasArrays = false
 		d.Inputs = d.Inputs[:p.undescribedInputs()]
 		d.Wide = false
 	}
@@ -168,7 +169,8 @@ func (p *Plan) Shape(source int) shape.Shape {
 	for i, in := range p.Inputs {
 		own.Inputs = append(own.Inputs, shape.Input{Meaning: s.Inputs[i].meaning, Kinds: in.Kinds, Rests: in.rests})
 	}
-	return shape.WithArrays(own, s.HasArrays())
+	own.HasArrays = s.HasArrays()
+	return own
 }
 
 // Translate matches the accumulators of a source's snapshot with those of this process. link is its first link,

@@ -34,9 +34,6 @@ func (s *Source) Derivation(name string) *expression.Tree {
 	return d.tree
 }
 
-// Tree returns the tree of having or of top.by.
-func (e *ResultExpression) Tree() *expression.Tree { return e.tree }
-
 // Formula returns the tree of an aggregate, and the calls that it reads under their keys.
 func (a aggregate) Formula() (*expression.Tree, []*expression.Call) { return a.tree, a.written }
 
@@ -90,7 +87,7 @@ func (p *Plan) EachPart(visit func(path string, part expression.Part)) {
 	}
 	all = append(all, p.aggregateTrees()...)
 	for _, e := range p.ResultExpressions() {
-		all = append(all, parsed{at: e.Path, tree: e.tree})
+		all = append(all, parsed{at: e.Path, tree: e.Tree})
 	}
 	for _, e := range all {
 		for _, part := range PartsOf(e.tree.Root()) {

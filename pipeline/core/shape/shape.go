@@ -44,13 +44,7 @@ type Shape struct {
 	// WithoutCount says that a Wide shape does not select count in that way, for example because a name would clash.
 	WithoutCount bool
 
-	arrays bool // each group state is followed by its arrays, whose elements have Kinds too
-}
-
-// WithArrays returns a shape that says whether its source selects arrays with [:] or [*].
-func WithArrays(s Shape, hasArrays bool) Shape {
-	s.arrays = hasArrays
-	return s
+	HasArrays bool // each group state is followed by its arrays, whose elements have Kinds too
 }
 
 // Input is an argument with its accumulators.
@@ -147,7 +141,7 @@ func (d Description) AppendTo(layout []byte) []byte {
 		}
 	}
 	link := binary.BigEndian.AppendUint32(w.Bytes, uint32(len(w.Bytes)-len(layout)))
-	if d.arrays {
+	if d.HasArrays {
 		return append(link, tag|versionWithArrays)
 	}
 	return append(link, tag|version)
@@ -216,7 +210,7 @@ func Split(link []byte) (layout []byte, d *Description, err error) {
 	if d = readDescription(r); r.Err() != nil || r.Left() > 0 {
 		return nil, nil, ErrLater
 	}
-	d.arrays = hasArrays
+	d.HasArrays = hasArrays
 	layout, err = d.cutSupplement(link[:from])
 	return layout, d, err
 }

@@ -26,7 +26,8 @@ func TestADescriptionFollowsItsLayout(t *testing.T) {
 	if got, d, err := Split(layout); err != nil || d != nil || !bytes.Equal(got, layout) {
 		t.Errorf("a layout alone gives %v, %+v, %v", got, d, err)
 	}
-	withArrays := Description{Shape: WithArrays(described.Shape, true), Panes: described.Panes}
+	withArrays := Description{Shape: described.Shape, Panes: described.Panes}
+	withArrays.HasArrays = true
 	link = withArrays.AppendTo(layout)
 	if _, d, err := Split(link); err != nil || !reflect.DeepEqual(*d, withArrays) || link[len(link)-1] != 0x82 {
 		t.Errorf("with arrays, got %+v, %v, and the version %#x", d, err, link[len(link)-1])

@@ -20,10 +20,11 @@ type Translation struct {
 	Fixed     int      // how many of them are the plan's. The others are stored without accumulators if they have no values
 	MinSample int      // of the snapshot
 
-	from   *Description
-	own    Shape
-	feeds  []feed
-	arrays *Arrays
+	from  *Description
+	own   Shape
+	feeds []feed
+	// Arrays is nil if the group states of the snapshot have none.
+	Arrays *Arrays
 }
 
 // Arrays says where the arrays of stored group states go.
@@ -32,11 +33,8 @@ type Arrays struct {
 	Element Stored // the accumulators of one position, whose only target has the number 0
 }
 
-// ArraysOf returns nil if the group states of the snapshot have no arrays.
-func ArraysOf(t *Translation) *Arrays { return t.arrays }
-
-// MarksOf returns the Marks of the snapshot's description.
-func MarksOf(t *Translation) []byte { return t.from.Marks }
+// Marks returns those of the snapshot's description.
+func (t *Translation) Marks() []byte { return t.from.Marks }
 
 // Stored is an input of a snapshot.
 type Stored struct {
@@ -60,8 +58,8 @@ type feed struct {
 // Arrays.Numbers.
 func Translate(from *Description, inputs int, own Shape, fields []Field, arrays []int) *Translation {
 	t := &Translation{Fixed: len(from.Inputs), MinSample: from.MinSample, from: from, own: own, Inputs: make([]Stored, inputs)}
-	if from.arrays {
-		t.arrays = &Arrays{Numbers: arrays, Element: elementOf(from.Kinds, own.Kinds)}
+	if from.HasArrays {
+		t.Arrays = &Arrays{Numbers: arrays, Element: elementOf(from.Kinds, own.Kinds)}
 	}
 	byMeaning := map[Meaning][]int{}
 	for i := range t.Inputs {

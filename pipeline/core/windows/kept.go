@@ -10,9 +10,6 @@ import (
 // This file counts the values that a batch would add to open windows, so that a check can estimate whether a window stays
 // within max_samples.
 
-// FreeSamples is how many samples of the kind Held a series may have in a pane before they count (functions.Track.Kept).
-const FreeSamples = 64
-
 // KeptValues evaluates a batch of a source, and returns how many values the accumulators of one kind would keep of it,
 // without adding it to any window. The kind is one that keeps every sample, which is Samples or Held.
 func (s *Store) KeptValues(source int, b *stream.Batch, kind functions.Kind) (n int64) {

@@ -63,7 +63,7 @@ func (s *Store) Decode(r *state.Reader, p *Panes, translation *shape.Translation
 		store:       s,
 		translation: translation,
 		reader:      r,
-		marks:       state.NewReader(shape.MarksOf(translation)),
+		marks:       state.NewReader(translation.Marks()),
 		panes:       p,
 		scratch:     map[functions.Kind]functions.Accumulator{},
 	}
@@ -136,7 +136,7 @@ func (rs *restorer) readState(pn *pane) {
 			s.foldFew(gs, s.programs[rs.panes.Source])
 		}
 	}
-	if arrays := shape.ArraysOf(rs.translation); arrays != nil {
+	if arrays := rs.translation.Arrays; arrays != nil {
 		rs.readArrays(gs, arrays)
 	}
 	rs.readInputs(storedInputs, func(input int) { s.tables.marks.put(gs, input, true) })

@@ -51,7 +51,7 @@ func (t *target) every(e *everyOp, b []byte) error {
 		}
 		// Writers nearly always put an array into one block, whose doubles then need no copy.
 		size := int(count) * e.extent.fixed
-		if e.plain == format.KindDouble && seen == 0 && format.RulesOf(&e.Elements).Excluded == nil && size < len(rest) && rest[size] == 0 {
+		if e.plain == format.KindDouble && seen == 0 && e.Rules.Excluded == nil && size < len(rest) && rest[size] == 0 {
 			return t.StoreElements(&e.Elements, rest[:size])
 		}
 		seen += int(count)

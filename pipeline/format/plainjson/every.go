@@ -61,7 +61,7 @@ func (o openArrays) add(c stream.Column, array string) elements {
 		e.sentinels = c.Missing.Numbers
 	}
 	if c.Optional {
-		way := format.RulesOf(&e.Elements).Elements
+		way := e.Rules.Elements
 		o.joined[arrayColumn{array, way}] = true
 		e.takesQuoted = o.takesQuoted
 		e.atKey = o.opens == nil || o.opens(array, false, way)
@@ -95,7 +95,7 @@ func every(t *format.Cursor, e *elements, found *scan.Value, body []byte) error 
 	e.ignored = format.NoValue
 	optional := e.field.optional[0]
 	// Like wave[0], a listed wave[:] is missing where there is no array.
-	needsArray := !optional && format.RulesOf(&e.Elements).Elements != stream.EachElement
+	needsArray := !optional && e.Rules.Elements != stream.EachElement
 	switch {
 	case found.Kind == scan.Missing, !isArray && !needsArray, optional && !e.selects(found):
 	case found.Kind != scan.Nest:
@@ -145,7 +145,7 @@ func (e *elements) appendAll(t *format.Cursor, body []byte, start int) (hasNumbe
 		}
 		err := store(&one, &e.field, v, body)
 		t.AppendElement(&e.Elements)
-		if _, isExcluded := slices.BinarySearch(format.RulesOf(&e.Elements).Excluded, position); isExcluded {
+		if _, isExcluded := slices.BinarySearch(e.Rules.Excluded, position); isExcluded {
 			return nil // Whatever is there becomes a missing value.
 		}
 		if e.ignored != format.QuotedNumber && v.Kind > scan.Number && e.field.ignores(v, body) {

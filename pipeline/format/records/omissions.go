@@ -43,10 +43,10 @@ func (s *Serde) omissionFinding(source int, o planner.Omission) finding.Finding 
 		// The settings can be long, so the line in the log has them only once.
 		f = f.With("advice", "To aggregate them, put the settings in the attribute write into the spec.")
 	}
-	if renames := o.Renames(); renames != "" {
+	if renames := o.Renames; renames != "" {
 		f = f.Do("%s %s", f.Action, renames).With("renames", renames)
 	}
-	if o.AddsEach() {
+	if o.AddsEach {
 		f = f.Do("%s %s.", f.Action, planner.WhenAll).With("if_samples_of_one_sensor", "write [*]")
 	}
 	if o.Within != "" {

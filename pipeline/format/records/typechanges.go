@@ -248,7 +248,7 @@ func (t *TypeChanges) takenWithin(paths []string) (inner []string) {
 // inner has what is aggregated within these fields, and would be excluded with them.
 func typeRemedy(plan *planner.Plan, source int, paths, inner []string, coverage *planner.Coverage) string {
 	if news := coverage.News(); len(news) > 0 && len(news[0].Paths) == len(paths) && !news[0].Write.IsZero() {
-		return strings.TrimRight(fmt.Sprintf("you can convert the values by writing %s. %s", news[0].Write, news[0].Renames()), ". ")
+		return strings.TrimRight(fmt.Sprintf("you can convert the values by writing %s. %s", news[0].Write, news[0].Renames), ". ")
 	}
 	from := &plan.Spec.Sources[source]
 	exclude := plan.Spec.Advise(advice.Set(from.Path+".exclude_fields", slices.Concat(from.ExcludeFields, paths)))

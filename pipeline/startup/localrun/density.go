@@ -29,11 +29,11 @@ func (d Density) LongShare(scale float64) float64 {
 	var all, long float64
 	for _, rows := range d.rowsOfSeries {
 		all += rows
-		if (rows-1)*scale > windows.FreeSamples {
+		if (rows-1)*scale > functions.FreeSamples {
 			long += rows
 		}
 	}
-	if all*scale > windows.FreeSamples*float64(len(d.rowsOfSeries)) {
+	if all*scale > functions.FreeSamples*float64(len(d.rowsOfSeries)) {
 		return 1
 	}
 	return long / max(all, 1)

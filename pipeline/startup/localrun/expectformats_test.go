@@ -232,6 +232,6 @@ func (c *expectCase) run(t *testing.T, plan *planner.Plan, records []kgo.Record)
 	if err == nil {
 		err = rig.Finish()
 	}
-	o.transcript = append(o.transcript, fmt.Sprintf("outcomes %+v, error %v", rig.Stages[0].Fates("t"), err))
+	o.transcript = append(o.transcript, fmt.Sprintf("outcomes %+v, error %v", rig.Stages[0].Outcomes("t"), err))
 	return o
 }

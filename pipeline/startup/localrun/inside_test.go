@@ -104,7 +104,7 @@ func runInside(t *testing.T, r *rand.Rand, plan *planner.Plan, readings []readin
 		must(run.Arrive(now, &kgo.Record{Topic: "jobs", Timestamp: second(j.to), Value: value}))
 	}
 	must(run.Finish())
-	return results, run.Stages[0].Fates("heaters").Aggregated
+	return results, run.Stages[0].Outcomes("heaters").Aggregated
 }
 
 func compareInside(t *testing.T, seed int, got, want map[string]string) {

@@ -158,8 +158,8 @@ func (r *Rig) EventTime(record *kgo.Record) (int64, error) {
 	return largest, nil
 }
 
-// Fates says what happened to the records of a topic. It is complete after Rig.Finish.
-func (s *Stage) Fates(topic string) engine.Outcomes {
+// Outcomes says what happened to the records of a topic. It is complete after Rig.Finish.
+func (s *Stage) Outcomes(topic string) engine.Outcomes {
 	var sum engine.Counts
 	if s.driver == nil {
 		return sum.Records()

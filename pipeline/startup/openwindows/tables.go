@@ -18,7 +18,7 @@ import (
 func (z size) editedTables() (tables []planner.UsedTable) {
 	for _, pos := range z.positions {
 		source, _ := z.SourceOf(pos.Topic)
-		tables = append(tables, z.Sources[source].TablesOf(pos.EditedTables())...)
+		tables = append(tables, z.Sources[source].TablesOf(pos.EditedTables)...)
 	}
 	return tables
 }
@@ -27,7 +27,7 @@ func (z size) editedTables() (tables []planner.UsedTable) {
 func (z size) editedShards() map[string]bool {
 	shards := map[string]bool{}
 	for _, pos := range z.positions {
-		if pos.EditedTables() != nil && changes(pos) && pos.Takeover.OpenThrough != stream.None {
+		if pos.EditedTables != nil && changes(pos) && pos.Takeover.OpenThrough != stream.None {
 			shards[z.Shard(pos.Partition)] = true
 		}
 	}
@@ -160,7 +160,7 @@ func (z size) backdated(now int64) []Cost {
 	var tables []planner.UsedTable
 	var revisable windows
 	for _, pos := range z.positions {
-		marks := pos.BackdatedTables()
+		marks := pos.BackdatedTables
 		if len(marks) == 0 {
 			continue
 		}

@@ -27,7 +27,9 @@ type Report struct {
 	Filtering bool  // it replaces another version, and its where leaves out every recent record of a source
 	Follows   bool  // every topic that the plan names is written by another plan
 
-	noTopic finding.Finding
+	// NoTopic is the finding of a start that has found no topic at all. It is also among Findings, unless Follows
+	// explains it.
+	NoTopic finding.Finding
 
 	State   string // the state topic, if the pipeline cannot run without it
 	Origin  checkpoint.Origin
@@ -49,10 +51,6 @@ type Report struct {
 
 	skippedBefore []string // topics like those in Skipped, which an earlier check has found
 }
-
-// NoTopic returns the finding of a start that has found no topic at all. It is also among Findings, unless Follows
-// explains it.
-func (r *Report) NoTopic() finding.Finding { return r.noTopic }
 
 // Topic is a source topic: what is known about it, or why it cannot be read.
 type Topic struct {

@@ -11,8 +11,8 @@ import (
 // This file warns of slices, which are pipelines that share the groups of a topic by hash, if their results together
 // differ from those of a single pipeline. A spec can also use hash to take a sample on purpose, so a worker only logs them.
 
-// SliceWarnings returns the warnings about a pipeline whose where depends on hash. loaded has all pipelines of its spec.
-func SliceWarnings(plan *planner.Plan, loaded []*planner.Plan) (found []finding.Finding) {
+// sliceWarnings returns the warnings about a pipeline whose where depends on hash. loaded has all pipelines of its spec.
+func sliceWarnings(plan *planner.Plan, loaded []*planner.Plan) (found []finding.Finding) {
 	var first planner.Slicing // of the first source that follows the groups
 	isSlice := false
 	for i, source := range plan.Spec.Sources {

@@ -17,7 +17,7 @@ func TestSliceWarnings(t *testing.T) {
 		plan := testkit.Parsed(t, "pipelines: {p: {sources: ["+strings.Join(sources, ", ")+"], window: 1m, sink: out, "+
 			"aggregates: {n: sum(x)}, "+settings+"}}")
 		var lines []string
-		for _, found := range SliceWarnings(plan, nil) {
+		for _, found := range sliceWarnings(plan, nil) {
 			lines = append(lines, string(found.Code)+": "+found.Message)
 		}
 		if got := strings.Join(lines, "\n"); !regexp.MustCompile("^" + want + "$").MatchString(got) {

@@ -17,7 +17,7 @@ import (
 // eval, test and the worker. loaded has all pipelines of its spec. How it fits its first stages is left to StageFindings
 // and StageFields, because plan and the worker combine those with what the topics show.
 func SpecFindings(plan *planner.Plan, loaded []*planner.Plan) []finding.Finding {
-	return slices.Concat(TableWarnings(plan), plan.PriceWarnings(), SliceWarnings(plan, loaded),
+	return slices.Concat(tableWarnings(plan), plan.PriceWarnings(), sliceWarnings(plan, loaded),
 		ExpressionFindings(plan), ignoredSettings(plan), ignoredZones(plan), weeksInDays(plan.Spec))
 }
 

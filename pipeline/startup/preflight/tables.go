@@ -9,8 +9,8 @@ import (
 
 // This file warns of lookup tables that may have been misread.
 
-// TableWarnings returns the warnings and notes about the files of a plan's lookups. They need no cluster.
-func TableWarnings(plan *planner.Plan) (found []finding.Finding) {
+// tableWarnings returns the warnings and notes about the files of a plan's lookups. They need no cluster.
+func tableWarnings(plan *planner.Plan) (found []finding.Finding) {
 	for _, source := range plan.Sources {
 		for _, l := range source.Lookups {
 			warn := func(code finding.Code, d lookup.Doubt) {

@@ -46,13 +46,13 @@ func (c *check) findTopics(ctx context.Context) (kadm.TopicDetails, error) {
 func (c *check) noTopic(list kadm.TopicDetails) {
 	const waits = "No topic matches the source yet, so the pipeline will wait for one."
 	if c.report.Follows {
-		c.report.noTopic = finding.New(finding.NoTopic, waits)
-		c.report.noTopic.Severity = finding.Note
+		c.report.NoTopic = finding.New(finding.NoTopic, waits)
+		c.report.NoTopic.Severity = finding.Note
 		return
 	}
 	ending := cmp.Or(didYouMean(c.plan.Spec.Sources[0].Topics, list), ".")
-	c.report.noTopic = finding.New(finding.NoTopic, waits+" Check the spelling%s", ending)
-	c.find(c.topicsPath(0), c.report.noTopic)
+	c.report.NoTopic = finding.New(finding.NoTopic, waits+" Check the spelling%s", ending)
+	c.find(c.topicsPath(0), c.report.NoTopic)
 }
 
 func (c *check) newTopic(d kadm.TopicDetail) *Topic {

@@ -32,7 +32,7 @@ func TestTopicsOfSources(t *testing.T) {
 		s.with(selecting).check("a command asks only about the selected topics", reading("[orders, orders-eu, absent]"))
 
 		report := s.check("a first stage will create the topic", beside(reading("mid"), reading("orders")+", sink: mid, aggregates: {x: sum(x)}"))
-		if f := report.NoTopic(); f.String() != "note[no-topic]: No topic matches the source yet, so the pipeline will wait for one." {
+		if f := report.NoTopic; f.String() != "note[no-topic]: No topic matches the source yet, so the pipeline will wait for one." {
 			s.T.Errorf("got %v", f)
 		}
 

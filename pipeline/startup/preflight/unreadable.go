@@ -28,15 +28,12 @@ func (m *Memory) RememberUnreadable(err error) {
 	}
 }
 
-// AcceptsUnreadable reports whether err is about an unreadable record whose windows a start has decided to skip.
-func AcceptsUnreadable(o checkpoint.Origin, err error) bool { return o.IsAccepted(err) }
-
 // checkUnreadable excludes the sinks whose open windows need unreadable records, unless that loss is accepted.
 func (c *check) checkUnreadable(ctx context.Context, all Topics, positions []checkpoint.Position) {
 	accepts := c.report.Origin.AcceptOffsets && c.Running == nil
 	lost := c.findUnreadable(ctx, positions, accepts)
 	if accepts {
-		c.report.Origin.AcceptUnreadable(lost)
+		c.report.Origin.Unreadable = lost
 		return
 	}
 	for _, shared := range all.BySink() {

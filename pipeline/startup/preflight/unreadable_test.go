@@ -43,7 +43,7 @@ func TestReplayOfRecordsWithoutASchema(t *testing.T) {
 		memory.RememberUnreadable(fmt.Errorf("stopped: %w", met))
 		refused := s.with(byWorker, remembering(memory)).check("the worker has stopped at it", settings, finding.OffsetsUnusable)
 		accepted := s.with(byWorker, accepting).check("--accept-offsets tries all records", settings)
-		if preflight.AcceptsUnreadable(refused.Origin, met) || !preflight.AcceptsUnreadable(accepted.Origin, met) {
+		if refused.Origin.IsAccepted(met) || !accepted.Origin.IsAccepted(met) {
 			s.T.Error("the loss has to be accepted with the flag, and only then")
 		}
 		s.with(runningOn(), accepting, remembering(memory)).check("a running pipeline accepts no loss", settings, finding.OffsetsUnusable)

@@ -16,7 +16,7 @@ var unrepairedReasons = []engine.Reason{engine.Late, engine.Idle, engine.Unrevis
 
 func (l *Losses) noteUnrepaired(lost *engine.Losses) {
 	for _, why := range unrepairedReasons {
-		l.unrepaired = l.unrepaired.With(lost[why].Windows())
+		l.unrepaired = l.unrepaired.With(lost[why].Windows)
 	}
 }
 

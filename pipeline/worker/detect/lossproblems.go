@@ -208,7 +208,7 @@ func (l *Losses) describe(topic string, why engine.Reason) finding.Finding {
 
 // delayOf returns the sentence that says how late some lost records were, or "" if that is not known.
 func delayOf(lost *engine.Loss) string {
-	delay := time.Duration(lost.LongestDelay())
+	delay := time.Duration(lost.LongestDelay)
 	precision := time.Millisecond
 	for _, unit := range []time.Duration{time.Second, time.Minute, time.Hour, 24 * time.Hour} {
 		if delay >= 10*unit {

@@ -54,9 +54,9 @@ func (l *Losses) stepFor(
 	switch {
 	case l.adviser.isLateResult(why, topic):
 		step.action = lateResultsAdvice
-		step.command = OverwriteCommand(commands, lost.Windows())
+		step.command = OverwriteCommand(commands, lost.Windows)
 	case why == engine.Unrevisable || why == engine.Late && l.plan.Spec.Updates.Revise > 0:
-		step.command = OverwriteCommand(commands, lost.Windows())
+		step.command = OverwriteCommand(commands, lost.Windows)
 	case why == engine.Late:
 		return l.auditStep(commands, lost, step.action)
 	// If each topic also has usable records, the spec is right, and the fault is likely to be with a producer.
@@ -87,7 +87,7 @@ func (l *Losses) haveOtherRows(why engine.Reason, topics []string) bool {
 func (l *Losses) auditStep(commands advice.Commands, lost *engine.Loss, prevention string) lossStep {
 	var from, to string
 	// A late record does not tell where its session or span begins and ends, so these are audited in full.
-	if windows := lost.Windows(); l.plan.Spec.Window.Kind() == spec.KindClock && windows.From < windows.To {
+	if windows := lost.Windows; l.plan.Spec.Window.Kind() == spec.KindClock && windows.From < windows.To {
 		from = cluster.Moment(windows.From)
 		to = cluster.Moment(windows.To)
 	}

@@ -50,10 +50,10 @@ func (m *Membership) originFor(ctx context.Context, committed cluster.Commits) (
 // their own pace may have written the results there. latestEnds has the end of its window by sink. If this plan has
 // shard: partition itself, cluster.ByShard has already warned where needed.
 //
-// MayBeUnordered is true if the plan groups by the record's partition or key, because an earlier version with those
+// MayShardByPartition is true if the plan groups by the record's partition or key, because an earlier version with those
 // groups may have had shard: partition.
 func (p *Pipeline) warnOfLaggingShards(latestEnds map[string]int64) {
-	if !cluster.MayBeUnordered(p.Plan) || p.Plan.ByPartition() {
+	if !p.Plan.MayShardByPartition() || p.Plan.ByPartition() {
 		return
 	}
 	var found []finding.Finding

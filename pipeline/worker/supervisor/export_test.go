@@ -10,7 +10,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/worker/monitor"
 )
 
-// This file gives the external tests what they cannot reach through pipeline/kafka. Most tests are external because
+// This file gives the external tests what the package does not export. Most tests are external because
 // their fixture, verify/program, depends on this package.
 
 const MostCreated = mostCreated

@@ -191,7 +191,7 @@ func (p *preparer) awaitTopics(ctx context.Context, report *preflight.Report) er
 		return monitor.ErrNoTopic
 	case err == nil:
 		p.watch.Waits(monitor.ErrNoTopicYet)
-		p.watch.Pauses(report.NoTopic())
+		p.watch.Pauses(report.NoTopic)
 	default:
 		p.work.Problems.Clear(finding.NoTopic)
 	}

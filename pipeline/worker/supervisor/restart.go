@@ -8,7 +8,6 @@ import (
 	"github.com/aggrun/aggrun/connect"
 	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/broker/cluster"
-	"github.com/aggrun/aggrun/pipeline/startup/preflight"
 	"github.com/aggrun/aggrun/pipeline/worker/detect"
 )
 
@@ -74,7 +73,7 @@ func (r *run) prepareAfter(ctx context.Context, final error) error {
 	if err := r.preparer.prepare(ctx); err != nil {
 		return err
 	}
-	if preflight.AcceptsUnreadable(r.work.Origin, final) {
+	if r.work.Origin.IsAccepted(final) {
 		return nil
 	}
 	for _, name := range before {

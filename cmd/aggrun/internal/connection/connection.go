@@ -17,7 +17,7 @@ import (
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/connect"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -87,7 +87,7 @@ func (c *Flags) Registry(name string, loaded *spec.Spec, env Env, log *slog.Logg
 }
 
 // Over fills in from a spec what neither flags nor the environment set.
-func (c *Flags) Over(cfg *kafka.Config, loaded *spec.Spec, env Env) (err error) {
+func (c *Flags) Over(cfg *supervisor.Config, loaded *spec.Spec, env Env) (err error) {
 	if cfg.Cluster, err = c.Cluster(loaded, env, cfg.Log); err != nil {
 		return err
 	}

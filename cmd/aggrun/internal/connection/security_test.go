@@ -14,7 +14,7 @@ import (
 
 	"github.com/aggrun/aggrun/cmd/aggrun/internal/flags"
 	"github.com/aggrun/aggrun/connect"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
 
@@ -174,7 +174,7 @@ func TestAnotherTokenServerOfARegistry(t *testing.T) {
 	var c Flags
 	env := variables("AGGRUN_SOURCE_REGISTRY_OAUTH_TOKEN_URL", "https://elsewhere/token")
 	parsed(t, func(fs *pflag.FlagSet) { c.BindSecurity(fs, spec.SourceRegistry, spec.SinkRegistry) }, env)
-	err := c.Over(new(kafka.Config), loaded, env)
+	err := c.Over(new(supervisor.Config), loaded, env)
 	if strings.Count(fmt.Sprint(err), "Provide the secret for that server with --source-registry-oauth-client-secret-file") != 1 {
 		t.Errorf("want the advice once: %v", err)
 	}

@@ -22,7 +22,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/engine"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
 	"github.com/aggrun/aggrun/pipeline/format/registry"
-	"github.com/aggrun/aggrun/pipeline/kafka"
 	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
@@ -100,7 +99,7 @@ const settle = 600 * time.Millisecond
 
 // Run produces frequency records per second to each topic until ctx ends. The pipelines then continue
 // for a moment. Results go to the display, and at the end a summary goes to messages.
-func (d *Demo) Run(ctx context.Context, cfg kafka.Config, frequency float64, to display.Display, messages io.Writer) error {
+func (d *Demo) Run(ctx context.Context, cfg supervisor.Config, frequency float64, to display.Display, messages io.Writer) error {
 	schemas, err := registry.New(connect.Open(spec.SinkRegistry, d.cluster.SinkRegistry()), cfg.Log)
 	if err != nil {
 		return err
@@ -125,7 +124,7 @@ func (d *Demo) Run(ctx context.Context, cfg kafka.Config, frequency float64, to 
 
 // begin starts the producer, which runs until ctx ends, and the pipelines, which
 // run until after ends. The first failure stops both.
-func (d *Demo) begin(ctx, after context.Context, stop func(), cfg kafka.Config, load example.Load, ended chan<- error) {
+func (d *Demo) begin(ctx, after context.Context, stop func(), cfg supervisor.Config, load example.Load, ended chan<- error) {
 	ctx, enough := context.WithCancel(ctx)
 	context.AfterFunc(after, enough)
 	go func() {
@@ -138,7 +137,7 @@ func (d *Demo) begin(ctx, after context.Context, stop func(), cfg kafka.Config, 
 	}()
 	go func() {
 		var err error
-		d.reports, err = kafka.Run(after, cfg, d.plans)
+		d.reports, err = supervisor.Run(after, cfg, d.plans)
 		stop()
 		ended <- err
 	}()

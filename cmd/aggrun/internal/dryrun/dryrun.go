@@ -14,13 +14,13 @@ import (
 	"github.com/aggrun/aggrun/internal/groupname"
 	"github.com/aggrun/aggrun/internal/specfields"
 	"github.com/aggrun/aggrun/pipeline/core/planner"
-	"github.com/aggrun/aggrun/pipeline/kafka"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 )
 
 // Print prints what a worker would run. Equal specs give equal text, in whatever
 // language they are written.
-func Print(w io.Writer, cfg kafka.Config, plans []*planner.Plan) error {
+func Print(w io.Writer, cfg supervisor.Config, plans []*planner.Plan) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "brokers\t%s%s\n", orNone(strings.Join(cfg.Brokers, ", ")), inParentheses(cfg.Cluster.String()))
 	registries := map[string]string{spec.SourceRegistry: "", spec.SinkRegistry: ""}
@@ -53,7 +53,7 @@ func inParentheses(text string) string {
 // line is one fact about a plan.
 type line struct{ name, text string }
 
-func reading(p *planner.Plan, cfg kafka.Config) []line {
+func reading(p *planner.Plan, cfg supervisor.Config) []line {
 	description, _, _ := strings.Cut(strings.TrimSpace(p.Spec.Description), "\n")
 	lines := []line{
 		{"description", description},
@@ -160,7 +160,7 @@ func writing(p *planner.Plan) []line {
 	return append(lines, line{"created with", made(sink)}, line{"record", record(p)}, line{"dead letters", p.DeadLetter()})
 }
 
-func exporting(p *planner.Plan, cfg kafka.Config) []line {
+func exporting(p *planner.Plan, cfg supervisor.Config) []line {
 	export := p.Spec.Export
 	if !export.Enabled() {
 		return nil
