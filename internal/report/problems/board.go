@@ -110,6 +110,13 @@ func (b *Board) Clear(code finding.Code, topics ...string) {
 		func(_ *entry, s subject) bool { return len(topics) == 0 || slices.Contains(topics, s.topic) })
 }
 
+// ClearObserved ends the observed findings with the code and the subject of f.
+func (b *Board) ClearObserved(f finding.Finding) {
+	b.mu.Lock()
+	defer b.unlock()
+	b.remove(func(e *entry) bool { return e.code == f.Code && e.mode == observed }, func(_ *entry, s subject) bool { return s == subjectOf(f) })
+}
+
 // ClearExcept ends the observed findings with a code, except those with the same headline and subject as one in current.
 // It is for a new version of the pipeline that has checked them again.
 func (b *Board) ClearExcept(code finding.Code, current ...finding.Finding) {

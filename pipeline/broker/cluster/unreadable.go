@@ -110,7 +110,7 @@ func describeUnreadable(id stream.Partition, response *kmsg.FetchResponseTopicPa
 	// The header may be what is damaged, so the start of the next batch is a better guide to the end of this one.
 	end := min(header.FirstOffset+int64(header.LastOffsetDelta)+1, response.HighWatermark)
 	next, isGarbled := nextBatchOffset(response.RecordBatches, header.Length)
-	if header.FirstOffset < next && next <= response.HighWatermark {
+	if !isGarbled && header.FirstOffset < next && next <= response.HighWatermark {
 		end = next
 	}
 	hasWrongLength := isGarbled && !isTooLarge(processed.Err) // A batch that is too large has passed its checksum.

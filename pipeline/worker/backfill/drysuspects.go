@@ -149,6 +149,6 @@ func (s *seenIDs) forgetOld(earliestUnread func() int64) {
 func (s *seenIDs) planSearch() {
 	const leastWorthSearching = 1 << 16
 	kept := len(s.byHash)
-	halfOfTheRoom := max((s.limit-kept)/2, s.limit/16, 1)
+	halfOfTheRoom := max((s.limit-kept)/2, s.limit/256, 1)
 	s.forgetAt = kept + min(max(kept, leastWorthSearching), halfOfTheRoom)
 }

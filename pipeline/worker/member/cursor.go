@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/aggrun/aggrun/internal/report/finding"
 	"github.com/aggrun/aggrun/internal/retry"
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -26,9 +27,10 @@ type cursor struct {
 
 	// The following fields let the partition rest if its broker cannot read it (rest.go).
 
-	rests    bool      // the partition is not fetched for a moment
-	failures int       // how many fetches in a row have failed
-	failedAt time.Time // when the last one did
+	rests    bool             // the partition is not fetched for a moment
+	failures int              // how many fetches in a row have failed
+	failedAt time.Time        // when the last one did
+	problem  *finding.Finding // what has been reported about them, or nil
 
 	// The following fields let the partition wait for a writer schema (schemawait.go).
 

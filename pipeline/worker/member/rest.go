@@ -40,9 +40,10 @@ func (r *reader) rest(id stream.Partition, cur *cursor, cause error) {
 	if cur.failures >= lastingFailures {
 		f := finding.Problem(finding.TopicsUnusable, "Topic %s, partition %d cannot be fetched at offset %d: %s",
 			id.Topic, id.ID, cur.nextOffset, words.Stop(cause.Error()))
-		r.Problems.Observe(f.Titled("A broker cannot read a partition").On(id.Topic).In(fmt.Sprint("partition ", id.ID)).
+		cur.problem = new(f.Titled("A broker cannot read a partition").On(id.Topic).In(fmt.Sprint("partition ", id.ID)).
 			Do("Look for the cause in the broker's log. If a batch is damaged, make a replica with an intact copy the leader. " +
 				"The partition then continues by itself, and other shards are not held up."))
+		r.Problems.Observe(*cur.problem)
 	}
 
 	cur.rests = true
@@ -53,11 +54,12 @@ func (r *reader) rest(id stream.Partition, cur *cursor, cause error) {
 	})
 }
 
-// noteRecovery ends the problem of a partition that has brought records again. Any other partition reports its own anew.
+// noteRecovery ends the problem of a partition that has brought records again.
 func (r *reader) noteRecovery(cur *cursor) {
-	if cur.failures >= lastingFailures {
-		r.Problems.ClearExcept(finding.TopicsUnusable)
+	if cur.problem != nil {
+		r.Problems.ClearObserved(*cur.problem)
 	}
+	cur.problem = nil
 	cur.failures = 0
 }
 

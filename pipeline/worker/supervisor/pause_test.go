@@ -279,7 +279,10 @@ func TestLargeBatchBesideFurtherTrouble(t *testing.T) {
 			appendBatch(w.World, badPartition, zeroBatch(cluster.MaxBatch+1))
 		},
 		"the next header is damaged": func(w *troubled) {
-			w.alsoChanges.Store(new(func(header []byte) { header[16] = 3 }))
+			w.alsoChanges.Store(new(func(header []byte) {
+				header[7] += 2 // its first offset
+				header[16] = 3 // its magic byte
+			}))
 			appendBatch(w.World, badPartition, zeroBatch(cluster.MaxBatch+1))
 			w.putFragile(100, 130)
 		},
@@ -294,7 +297,7 @@ func TestLargeBatchBesideFurtherTrouble(t *testing.T) {
 
 			time.Sleep(2 * time.Second)
 			w.wantResults("t-good", "6 6 6")
-			w.wantPaused(p, "larger than 32 MiB")
+			w.wantPaused(p, "larger than 32 MiB", "without its 1 record,")
 		}))
 	}
 }
