@@ -27,8 +27,6 @@ type deduplicator struct {
 	nextOffset int64
 	// duplicates are those that it has found and that some size may still have to apply, in ascending order.
 	duplicates []rowAt
-	// byFieldNames is the planner.Unique.ByFieldNames of the source.
-	byFieldNames bool
 	// mayHaveOlderIDs says that it may remember lines without the names of their fields, as earlier releases stored
 	// them in snapshots. Until it is forgotten, such a line matches every line of its series and time.
 	mayHaveOlderIDs bool
@@ -83,7 +81,6 @@ func (w *Worker) restoreDeduplicator(pos *checkpoint.Position) error {
 	dedup := &deduplicator{
 		Deduplicator: unique.New(rules, start, earliest.Checkpoint.Replay),
 		nextOffset:   start.Offset,
-		byFieldNames: w.firstSize().plan.Sources[inSizes[0].Source].Unique.ByFieldNames,
 	}
 	fromSnapshot := earliest.HasUniqueState()
 	if fromSnapshot {
@@ -93,7 +90,7 @@ func (w *Worker) restoreDeduplicator(pos *checkpoint.Position) error {
 			return unreadableSnapshot(pos.Partition)
 		}
 		dedup.Deduplicator = decoded
-		dedup.mayHaveOlderIDs = dedup.byFieldNames
+		dedup.mayHaveOlderIDs = w.firstSize().plan.Sources[inSizes[0].Source].Unique.ByFieldNames
 	}
 
 	for i, p := range inSizes {
@@ -182,11 +179,7 @@ func (p *partition) saveDedup(to *state.Writer) (label uint32) {
 	if p.dedup.shared == nil {
 		return 0
 	}
-	version := p.dedup.shared.Encode(to)
-	if p.dedup.shared.byFieldNames { // The releases that know only version 1 compute other identities.
-		version = max(version, unique.VersionWithStragglers)
-	}
-	return unique.LabelOf(p.dedup.shared.Label, version)
+	return p.dedup.shared.Encode(to)
 }
 
 // deduplicators yields those of the worker. The sizes share them, so it looks only at the first size. It leaves out

@@ -78,7 +78,7 @@ func (p *Plan) hashBasis(d *sourceCompiler) {
 }
 
 // identityVersion is in the label of every unique. Changing it discards all rows that snapshots remember, so a
-// change under which these stay usable takes a new version of the stored form instead (unique.LabelOf).
+// change under which these stay usable takes a new version of the stored form instead (unique/stored.go).
 const identityVersion = 1
 
 // labelOfUnique returns the label under which the rows that a compiled unique remembers are stored. It is never 0.

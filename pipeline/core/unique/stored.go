@@ -9,28 +9,28 @@ import (
 
 // This file has the stored forms. Rules.Label says which deduplicator can read them.
 //
-// A deduplicator is stored in the oldest version that can hold it, so that earlier releases can continue from as many
-// snapshots as possible. Version 2 appends its number and the stragglers to version 1. Version 3 also says since when
-// each straggler is remembered, and ends with the rows of the table that arrived behind the time of their partition.
+// A deduplicator is stored in version 3, and all versions are read. Version 2 appends its number and the stragglers to
+// version 1. Version 3 also says since when each straggler is remembered, and ends with the rows of the table that arrived
+// behind the time of their partition.
 
 // The versions of the stored form.
 const (
 	firstVersion          = 1
-	VersionWithStragglers = 2
+	versionWithStragglers = 2
 	versionWithArrivals   = 3
 )
 
-// LabelOf returns the label under which a version is stored. Releases that do not know the version take it for the state
+// labelOf returns the label under which a version is stored. Releases that do not know the version take it for the state
 // of another spec, and rebuild their own from the log.
-func LabelOf(label uint32, version int) uint32 {
-	masks := [...]uint32{firstVersion: 0, VersionWithStragglers: 0xffffffff, versionWithArrivals: 0x33333333}
+func labelOf(label uint32, version int) uint32 {
+	masks := [...]uint32{firstVersion: 0, versionWithStragglers: 0xffffffff, versionWithArrivals: 0x33333333}
 	return max(label^masks[version], 1)
 }
 
 // Opens reports whether a deduplicator with a label can continue from one that is stored under another.
 func Opens(label, stored uint32) bool {
 	for version := firstVersion; version <= versionWithArrivals; version++ {
-		if LabelOf(label, version) == stored {
+		if labelOf(label, version) == stored {
 			return true
 		}
 	}
@@ -58,8 +58,8 @@ func StartOf(section string) (s Start, label uint32) {
 	return s, label
 }
 
-// Encode appends the deduplicator to a snapshot, and returns the version in which it has done so.
-func (d *Deduplicator) Encode(w *state.Writer) (version int) {
+// Encode appends the deduplicator to a snapshot, and returns the label under which it is stored.
+func (d *Deduplicator) Encode(w *state.Writer) (label uint32) {
 	d.sweep()
 	for _, n := range []int64{d.time, d.latest, d.blockEnd, d.starts.exact} {
 		w.Int(n)
@@ -86,20 +86,10 @@ func (d *Deduplicator) Encode(w *state.Writer) (version int) {
 			d.encodeEntry(w, e)
 		}
 	}
-	switch {
-	case behind > 0 || len(d.stragglers.rows) > 0 || d.dropped != stream.None:
-		version = versionWithArrivals
-	case d.stragglersEnd > 0:
-		version = VersionWithStragglers
-	default:
-		return firstVersion
-	}
-	w.Uint(uint64(version))
+	w.Uint(versionWithArrivals)
 	d.encodeStragglers(w)
-	if version == versionWithArrivals {
-		d.encodeRowsBehind(w, behind)
-	}
-	return version
+	d.encodeRowsBehind(w, behind)
+	return labelOf(d.Label, versionWithArrivals)
 }
 
 // isBehind reports whether a row arrived behind the time of its partition. A free slot is not behind.
@@ -111,7 +101,6 @@ func (d *Deduplicator) encodeEntry(w *state.Writer, e entry) {
 	w.Int(d.latest - e.at)
 }
 
-// encodeStragglers writes the rows as version 3 has them. Version 2 is written only when there are none.
 func (d *Deduplicator) encodeStragglers(w *state.Writer) {
 	w.Int(d.stragglersEnd)
 	for _, m := range d.starts.marks {
@@ -186,7 +175,7 @@ func (d *Deduplicator) decodeEntry(r *state.Reader) entry {
 // decodeLaterVersion reads what versions 2 and 3 append to version 1.
 func (d *Deduplicator) decodeLaterVersion(r *state.Reader) {
 	version := r.Uint()
-	if version != VersionWithStragglers && version != versionWithArrivals {
+	if version != versionWithStragglers && version != versionWithArrivals {
 		r.Fail()
 		return
 	}

@@ -239,16 +239,24 @@ func TestStartHasTheTime(t *testing.T) {
 	}
 }
 
-// Snapshots and checkpoints hold these bytes.
-func TestStoredForm(t *testing.T) {
-	d := fresh(Rules{Within: 10, Block: 2})
-	for n := range int64(3) {
-		d.take(n, row{7, 5})
+// Releases up to 0.9.0 have stored these bytes after three rows {7, 5}.
+func TestFirstStoredForm(t *testing.T) {
+	stored, _ := hex.DecodeString("0a0a0800010a010a0200ffffffffffffffffff01ffffffffffffffffff01040a0a014d7b3ef7300acf70c892d8327db8272f00")
+	if !Opens(300, 300) {
+		t.Error("the label of version 1 is not accepted")
 	}
-	var w state.Writer
-	d.Encode(&w)
-	const want = "0a0a0800010a010a0200ffffffffffffffffff01ffffffffffffffffff01040a0a014d7b3ef7300acf70c892d8327db8272f00 ac02800109"
-	if got := fmt.Sprintf("%x %x", w.Bytes, Start{64, -5}.Section(300)); got != want {
+	d, err := Decode(Rules{Within: 10, Block: 2}, stored)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if v := decoded(t, d).take(3, row{7, 5}); v != Duplicate {
+		t.Errorf("the repeat has the verdict %d", v)
+	}
+}
+
+// Checkpoints hold these bytes.
+func TestStoredStart(t *testing.T) {
+	if got := fmt.Sprintf("%x", Start{64, -5}.Section(300)); got != "ac02800109" {
 		t.Errorf("got %s", got)
 	}
 }
@@ -278,11 +286,12 @@ func TestStoredFormWithArrivals(t *testing.T) {
 		d.take(int64(offset), r)
 	}
 	var w state.Writer
-	version := d.Encode(&w)
+	d.Label = 300
+	label := d.Encode(&w)
 	const want = "64640600015a015a0300ffffffffffffffffff01ffffffffffffffffff01026464046464014d7b3ef7300acf70c892d8327db8272f00" +
 		"030e00000e014d7b3ef7300acf70c892d8327db8272f5a0c5a" +
 		"ffffffffffffffffff0101c555eab45d08845ae9f10d452a99bfcb0a0a 3333321f"
-	if got := fmt.Sprintf("%x %x", w.Bytes, LabelOf(300, version)); got != want {
+	if got := fmt.Sprintf("%x %x", w.Bytes, label); got != want {
 		t.Errorf("got %s", got)
 	}
 }
