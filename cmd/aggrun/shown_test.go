@@ -53,13 +53,14 @@ func TestShownCommandBuilders(t *testing.T) {
 	from := sampleValues["--from"]
 	to := sampleValues["--to"]
 	built := map[string][]string{
-		"ACLs":     {c.ACLs(), c.ACLs("--for", "plan"), c.ACLs("--for", "backfill")},
-		"Audit":    {c.Audit(from, to, "--window", "1m"), c.Audit("", "")},
-		"Backfill": {c.Backfill(from, to, "--overwrite"), c.Backfill("", to, "--only-missing"), c.Backfill(from, "", "--overwrite")},
-		"Explain":  {c.Explain(from)},
-		"Plan":     {c.Plan()},
-		"ForFile":  {c.ForFile("p", "my specs", "other").Reset()},
-		"Reset":    {c.Reset()},
+		"ACLs":      {c.ACLs(), c.ACLs("--for", "plan"), c.ACLs("--for", "backfill")},
+		"Audit":     {c.Audit(from, to, "--window", "1m"), c.Audit("", "")},
+		"Backfill":  {c.Backfill(from, to, "--overwrite"), c.Backfill("", to, "--only-missing"), c.Backfill(from, "", "--overwrite")},
+		"Explain":   {c.Explain(from)},
+		"Plan":      {c.Plan()},
+		"ForFile":   {c.ForFile("p", "my specs", "other").Reset()},
+		"Reset":     {c.Reset()},
+		"ForTopics": {c.ForTopics([]string{"a", "b*"}).Audit(from, to), c.ForTopics([]string{"a"}).Backfill(from, to, "--overwrite")},
 	}
 	builders := reflect.TypeOf(c)
 	for i := range builders.NumMethod() {
