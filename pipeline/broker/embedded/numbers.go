@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/sr"
 )
@@ -18,11 +19,12 @@ type numbers struct {
 	schemas     map[int]sr.Schema // by id
 	ids         map[string]int    // by identity
 	lastID      int
-	lastVersion map[string]int // by subject
+	lastVersion map[string]int  // by subject
+	softDeleted map[string]bool // the subjects that were soft-deleted as a whole
 }
 
 func newNumbers() *numbers {
-	return &numbers{schemas: map[int]sr.Schema{}, ids: map[string]int{}, lastVersion: map[string]int{}}
+	return &numbers{schemas: map[int]sr.Schema{}, ids: map[string]int{}, lastVersion: map[string]int{}, softDeleted: map[string]bool{}}
 }
 
 // next returns the numbers of a schema that becomes a new version of a subject.
@@ -33,6 +35,9 @@ func (n *numbers) next(subject string, s sr.Schema) (id, version int) {
 // note takes account of a change that was made.
 func (n *numbers) note(c change) error {
 	t := c.target()
+	if strings.HasPrefix(c.Path, "/subjects/") && !c.registers() && t.version == 0 {
+		n.softDeleted[t.subject] = !c.erases()
+	}
 	if c.erases() && t.version == 0 {
 		delete(n.lastVersion, t.subject)
 	}
@@ -43,6 +48,7 @@ func (n *numbers) note(c change) error {
 	if err != nil {
 		return err
 	}
+	delete(n.softDeleted, t.subject)
 	n.lastVersion[t.subject] = c.Version
 	n.lastID = max(n.lastID, c.ID)
 	if _, known := n.schemas[c.ID]; !known {

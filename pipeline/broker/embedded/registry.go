@@ -67,8 +67,12 @@ func (r *registry) handler() http.Handler {
 	mux.HandleFunc("GET /schemas/ids/{id}", r.byID(func(s sr.Schema) any { return s }))
 	mux.HandleFunc("GET /schemas/ids/{id}/schema", r.byID(func(s sr.Schema) any { return s.Schema }))
 	mux.Handle("POST /subjects/{subject}", r.fake)
-	mux.HandleFunc("PUT /", r.change)
-	mux.HandleFunc("DELETE /", r.change)
+	mux.HandleFunc("PUT /", unsupported)
+	mux.HandleFunc("DELETE /", unsupported)
+	mux.HandleFunc("PUT /config", r.change)
+	mux.HandleFunc("PUT /config/{subject}", r.change)
+	mux.HandleFunc("DELETE /config/{subject}", r.change)
+	mux.HandleFunc("DELETE /subjects/{subject}", r.change)
 	mux.HandleFunc("DELETE /subjects/{subject}/versions/{version}", r.deleteVersion)
 	mux.HandleFunc("POST /subjects/{subject}/versions", r.register)
 	mux.HandleFunc("POST /compatibility/subjects/{subject}/versions", r.check)
@@ -101,12 +105,17 @@ func (r *registry) deleteVersion(w http.ResponseWriter, req *http.Request) {
 	r.change(w, req)
 }
 
-// change applies and records a change that needs no check: of levels and modes, and
-// deletions.
+// change applies and records a change of a level, or a deletion.
 func (r *registry) change(w http.ResponseWriter, req *http.Request) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	c, err := readChange(req)
+	if err == nil {
+		err = checkSubject(req.PathValue("subject"))
+	}
+	if err == nil && c.Method == http.MethodPut {
+		c.Body, err = levelBody(c.Body)
+	}
 	if err != nil {
 		refuse(w, err)
 		return
@@ -150,7 +159,10 @@ func (r *registry) register(w http.ResponseWriter, req *http.Request) {
 		found.write(w)
 		return
 	}
-	if err := r.purge(subject); err != nil {
+	if c.Body, err = r.schemaBody(subject, c); err == nil {
+		err = r.purge(subject)
+	}
+	if err != nil {
 		refuse(w, err)
 		return
 	}
@@ -178,9 +190,6 @@ func (r *registry) add(c change) (id int, err error) {
 		return 0, err
 	}
 	c.ID, c.Version = r.numbers.next(c.target().subject, s)
-	if c.Body, err = json.Marshal(s); err != nil { // without further fields of the request, which 0.9.0 would refuse
-		return 0, err
-	}
 	if err := r.seed(c, s); err != nil {
 		return 0, err
 	}
@@ -201,9 +210,12 @@ func (r *registry) seed(c change, s sr.Schema) (err error) {
 // purge removes what is left of a soft-deleted subject. Real registries revive one that gets a new
 // version, but 0.9.0 could not open a journal in which that happens.
 func (r *registry) purge(subject string) error {
-	c := change{Method: http.MethodDelete, Path: "/subjects/" + url.PathEscape(subject) + "?permanent=true"}
-	if r.store.SubjectExists(subject) || !c.do(r.fake).ok() {
+	if !r.numbers.softDeleted[subject] {
 		return nil
+	}
+	c := change{Method: http.MethodDelete, Path: "/subjects/" + url.PathEscape(subject) + "?permanent=true"}
+	if a := c.do(r.fake); !a.ok() && a.status != http.StatusNotFound { // The store forgets a subject whose versions are all erased.
+		return invalid(fmt.Errorf("subject %s is deleted, but a soft-deleted schema refers to it; delete that schema permanently first", subject))
 	}
 	return r.record(c)
 }

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"encoding/json"
+	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -188,6 +190,90 @@ func TestNumbersSurviveARollback(t *testing.T) {
 	wantContents(t, "after a restart", dir, want)
 	writeFile(t, dir, journal, withoutNumbers(t, readFile(t, dir, journal)))
 	wantContents(t, "after a rollback", dir, want)
+}
+
+// 0.9.0 does not open a folder whose journal has a change that it would have refused.
+func TestJournalHasOnlyWhatTheLastReleaseAccepts(t *testing.T) {
+	dir := t.TempDir()
+	visit(t, dir, func(c *embedded.Cluster, _ *sr.Client) {
+		f := func(request, body, refusal string) {
+			t.Helper()
+			before, _ := os.ReadFile(filepath.Join(dir, journal))
+			method, path, _ := strings.Cut(request, " ")
+			req, err := http.NewRequestWithContext(t.Context(), method, c.SourceRegistry()+path, strings.NewReader(body))
+			if err != nil {
+				t.Fatal(err)
+			}
+			resp, err := http.DefaultClient.Do(req)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer resp.Body.Close()
+			answer, _ := io.ReadAll(resp.Body)
+			recorded := !bytes.Equal(before, readFile(t, dir, journal))
+			if ok := resp.StatusCode == http.StatusOK; ok != (refusal == "") || ok != recorded || !strings.Contains(string(answer), refusal) {
+				t.Errorf("%.50s %.50s: got %s, recorded: %t, want %q", request, body, answer, recorded, refusal)
+			}
+		}
+		const plain = `{"schema":"\"int\""}`
+		referring := func(subject string) string {
+			return `{"schema":"\"long\"","references":[{"name":"n","subject":"` + subject + `","version":1}]}`
+		}
+		f("PUT /config", `{"compatibility":"NONE"}`, "")
+		f("PUT /config", `{"compatibility":"FULL","normalize":true}`, "only the compatibility")
+		f("PUT /config/a", `{"compatibility":"FULL","alias":"b"}`, "only the compatibility")
+		f("PUT /config/a", `{"compatibility":null}`, "only the compatibility")
+		f("PUT /config/a", `{"compatibility":"FULL"}`, "")
+		f("DELETE /config/a", "", "")
+		f("DELETE /config", "", "does not support")
+		f("PUT /mode/a", `{"mode":"READONLY"}`, "does not support")
+		f("PUT /contexts/.c/config", `{"compatibility":"FULL"}`, "does not support")
+
+		f("POST /subjects/"+strings.Repeat("s", 255)+"/versions", plain, "")
+		f("POST /subjects/"+strings.Repeat("s", 256)+"/versions", plain, "255 bytes")
+		f("POST /subjects/a%00/versions", plain, "NUL")
+		f("POST /subjects/big/versions", `{"schemaType":"PROTOBUF","schema":"`+strings.Repeat("<", 1<<18)+`"}`, "1 MiB")
+		f("POST /subjects/b/versions", `{"schema":"\"int\"","ruleSet":{"enableAt":"ALL"}}`, "does not support")
+		f("POST /subjects/b/versions", plain, "")
+		f("POST /subjects/b/versions", referring("b"), "its own subject")
+		f("POST /subjects/a/versions", referring("b"), "")
+		f("POST /subjects/b/versions", referring("a"), "its own subject")
+
+		f("DELETE /subjects/:.:a", "", "context")
+		f("DELETE /subjects/a", "", "")
+		f("DELETE /subjects/b", "", "")
+		f("POST /subjects/b/versions", plain, "permanently")
+		f("DELETE /subjects/a?permanent=true", "", "")
+		f("POST /subjects/b/versions", plain, "")
+
+		// For 0.9.0, a subject stays soft-deleted when its last version is erased.
+		f("DELETE /subjects/b", "", "")
+		f("DELETE /subjects/b/versions/1?permanent=true", "", "")
+		f("POST /subjects/b/versions", plain, "")
+	})
+	if text := readFile(t, dir, journal); bytes.Count(text, []byte("/subjects/b?permanent=true")) != 2 {
+		t.Errorf("b was not purged before each revival:\n%.3000s", text)
+	}
+}
+
+func TestSubjectOutlivesItsLastVersion(t *testing.T) {
+	dir := t.TempDir()
+	for version := 1; version <= 3; version += 2 { // The second round follows a restart.
+		visit(t, dir, func(_ *embedded.Cluster, cl *sr.Client) {
+			if version == 1 {
+				cl.SetCompatibility(t.Context(), sr.SetCompatibility{Level: sr.CompatFull}, "s")
+			}
+			for _, want := range []int{version, version + 1} {
+				s, err := cl.CreateSchema(t.Context(), "s", sr.Schema{Schema: `"int"`})
+				if level := cl.Compatibility(t.Context(), "s")[0].Level; err != nil || s.Version != want || level != sr.CompatFull {
+					t.Fatalf("got version %d and level %v, want %d and FULL: %v", s.Version, level, want, err)
+				}
+				if err := cl.DeleteSchema(t.Context(), "s", want, sr.SoftDelete); err != nil {
+					t.Fatal(err)
+				}
+			}
+		})
+	}
 }
 
 func TestStoredNumbersDecide(t *testing.T) {
