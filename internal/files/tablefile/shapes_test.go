@@ -134,6 +134,12 @@ func TestEncodings(t *testing.T) {
 	f("windows-1250", "id\nLodz\n", "Lodz", "")
 	f("windows-1250", "\ufeffid\nŁódź\n", "Łódź", "")
 	f("windows-1252", "id\nKöln\n"+strings.Repeat("öö\n", 5000), "KÃ¶ln", "seems to be in UTF-8")
+	f("windows-1252", "id\nKöln\nZ\xfcrich\n", "KÃ¶ln", "{2  The file seems to be in UTF-8")
+	f("windows-1252", "id\nZ\xfcrich\n"+strings.Repeat("\xfc\n", 5000)+"Köln", "Zürich", "{5003  The file seems to be in UTF-8")
+	f("windows-1252", "id\rKöln\rZ\xfcrich\r", "KÃ¶ln", "seems to be in UTF-8")
+	f("windows-1250", "id\nP\xd3\xa3 \xa3\xf3d\x9f\n", "PÓŁ Łódź", "") // Only a part of the line is valid UTF-8.
+	f("gbk", "id\n\xc4\xbe\n\xb1\xb1\n", "木", "")                      // So is the whole second line, as often in this encoding.
+	f("gbk", "id\nKöln\n", "K枚ln", "seems to be in UTF-8")
 	f("utf-16le", inUTF16("id\nŁódź\n", binary.LittleEndian), "Łódź", "")
 	f("shift_jis", "id|x\n\x83\x7c|1\n", "ポ", "") // The second byte of the character is a separator in ASCII.
 
@@ -141,6 +147,12 @@ func TestEncodings(t *testing.T) {
 		_, err := parse(strings.NewReader(polish), "t.csv", Options{Needed: []string{"id"}, Encoding: encoding})
 		if text := fmt.Sprint(err); !strings.HasPrefix(text, "line 2: ") || !strings.Contains(text, "set the encoding") {
 			t.Errorf("Windows-1250 read as %q gives %v", encoding, err)
+		}
+	}
+	for _, marked := range []string{"\ufeff" + polish, "\xff\xfea\x00\n\x00a", "\xfe\xff\x00a\x00\na"} {
+		_, err := parse(strings.NewReader(marked), "t.csv", Options{})
+		if !strings.HasSuffix(fmt.Sprint(err), "Save the file as UTF-8") {
+			t.Errorf("%q, whose mark overrides any encoding, gives %v", marked, err)
 		}
 	}
 }

@@ -123,8 +123,7 @@ func parse(r io.Reader, path string, o Options) (*Reading, error) {
 	}
 	found, err := parseUTF8(text.Reader, path, o)
 	if bad, ok := errors.AsType[*textfile.Error](err); ok {
-		return nil, LineError{bad.Line, fmt.Errorf("%w, or set the encoding of the lookup to that of the file, such as %s",
-			bad, textfile.UsualEncodings)}
+		return nil, LineError{bad.Line, fmt.Errorf("%w%s", bad, text.Remedy("the encoding of the lookup"))}
 	}
 	if err != nil {
 		return nil, err

@@ -2,10 +2,12 @@ package textfile
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/htmlindex"
 	"golang.org/x/text/encoding/simplifiedchinese"
 	"golang.org/x/text/encoding/unicode"
@@ -26,11 +28,16 @@ type decoder struct {
 	transform.Transformer
 	name string // "" if no encoding is named, and then the other fields are not kept
 
-	lines       int  // that have been decoded completely
-	damagedLine int  // the first with bytes that the encoding lacks, or 0
-	changedLine int  // the first that decoding has changed, or 0
-	notUTF8     bool // some of the bytes so far are not valid UTF-8
-	unchecked   []byte
+	lines       int // that have been decoded completely
+	damagedLine int // the first with bytes that the encoding lacks, or 0
+
+	// The search for UTF-8 judges each line of a single-byte encoding. In the others, a line is often valid UTF-8 by chance,
+	// so it judges the whole file.
+	byLine    bool
+	utf8Line  int  // the first with a multi-byte character in what is being judged, or 0
+	ruledOut  bool // what is being judged is not valid UTF-8, or is read as UTF-8 anyway
+	foundLine int  // the first complete line that was judged to be UTF-8, or 0
+	unchecked []byte
 }
 
 func newDecoder(name string) *decoder {
@@ -38,7 +45,9 @@ func newDecoder(name string) *decoder {
 	if err != nil {
 		named = encoding.Nop
 	}
-	return &decoder{Transformer: unicode.BOMOverride(named.NewDecoder()), name: name}
+	_, byLine := named.(*charmap.Charmap)
+	byLine = byLine || named == charmap.ISO8859_8I
+	return &decoder{Transformer: unicode.BOMOverride(named.NewDecoder()), name: name, byLine: byLine, ruledOut: named == unicode.UTF8}
 }
 
 func (d *decoder) Transform(dst, src []byte, atEOF bool) (written, read int, err error) {
@@ -69,32 +78,34 @@ func isSpelledOut(text, raw []byte) bool {
 
 // watch notes what Text.Doubt needs to know about a piece of the file.
 func (d *decoder) watch(text, raw []byte) {
-	lineAt := func(i int) int { return d.lines + bytes.Count(text[:i], []byte("\n")) + 1 }
-	if !bytes.HasSuffix(raw, text) {
-		if i := bytes.Index(text, damage); i >= 0 && d.damagedLine == 0 {
-			d.damagedLine = lineAt(i)
-		}
-		if i := bytes.IndexFunc(text, isBeyondASCII); i >= 0 && d.changedLine == 0 && bytes.ContainsFunc(raw, isBeyondASCII) {
-			d.changedLine = lineAt(i)
-		}
+	if i := bytes.Index(text, damage); i >= 0 && d.damagedLine == 0 {
+		d.damagedLine = d.lines + bytes.Count(text[:i], []byte("\n")) + 1
 	}
-	d.checkUTF8(raw)
+	d.seekUTF8(raw)
 	d.lines += bytes.Count(text, []byte("\n"))
 }
 
-func isBeyondASCII(r rune) bool { return r >= utf8.RuneSelf }
+func (d *decoder) seemsUTF8() bool { return d.utf8Line > 0 && !d.ruledOut && len(d.unchecked) == 0 }
 
-// checkUTF8 sets notUTF8. A character may be split between two calls, so its first bytes wait in unchecked.
-func (d *decoder) checkUTF8(raw []byte) {
-	if d.notUTF8 {
-		return
-	}
+// seekUTF8 goes on with the search. A character may be split between two calls, so its first bytes wait in unchecked.
+func (d *decoder) seekUTF8(raw []byte) {
 	rest := append(d.unchecked, raw...)
-	for utf8.FullRune(rest) {
+	d.unchecked = nil
+	for line := d.lines + 1; utf8.FullRune(rest); {
 		r, size := utf8.DecodeRune(rest)
-		if r == utf8.RuneError && size == 1 {
-			d.notUTF8 = true
-			return
+		switch {
+		case size > 1:
+			d.utf8Line = cmp.Or(d.utf8Line, line)
+		case r == utf8.RuneError:
+			d.ruledOut = true
+		case d.byLine && (r == '\n' || r == '\r'):
+			if d.seemsUTF8() {
+				d.foundLine = cmp.Or(d.foundLine, d.utf8Line)
+			}
+			d.utf8Line, d.ruledOut = 0, false
+		}
+		if r == '\n' {
+			line++
 		}
 		rest = rest[size:]
 	}

@@ -8,22 +8,24 @@ package textfile
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/htmlindex"
 	"golang.org/x/text/transform"
 )
 
-// UsualEncodings lists some names for a message.
-const UsualEncodings = "windows-1252, windows-1250, gbk, shift_jis or utf-16le"
+// usualEncodings lists some names for a message.
+const usualEncodings = "windows-1252, windows-1250, gbk, shift_jis or utf-16le"
 
 // CheckEncoding returns an error unless browsers know an encoding by this name, and can decode it.
 func CheckEncoding(name string) error {
 	if e, err := htmlindex.Get(name); err != nil || e == encoding.Replacement {
-		return fmt.Errorf("%.40q is not a known encoding. Use a name that browsers know, such as utf-8, %s", name, UsualEncodings)
+		return fmt.Errorf("%.40q is not a known encoding. Use a name that browsers know, such as utf-8, %s", name, usualEncodings)
 	}
 	return nil
 }
@@ -38,9 +40,12 @@ func Decode(data []byte) []byte {
 type Text struct {
 	*bufio.Reader
 	decoder *decoder
+	marked  bool // it has a byte order mark
 }
 
 const bufferSize = 256 << 10
+
+var marks = []string{"\ufeff", "\xff\xfe", "\xfe\xff"}
 
 // binaryFormats are the files that people mistake for text, by their first bytes.
 var binaryFormats = []struct{ begins, message string }{
@@ -62,12 +67,25 @@ func Open(r io.Reader, encoding string) (*Text, error) {
 			return nil, errors.New(f.message)
 		}
 	}
+	marked := slices.ContainsFunc(marks, func(mark string) bool { return bytes.HasPrefix(head, []byte(mark)) })
+	if marked {
+		encoding = ""
+	}
 	d := newDecoder(encoding)
 	in := bufio.NewReaderSize(transform.NewReader(raw, d), bufferSize)
 	if endsLinesWithReturns(in, raw) {
 		in = bufio.NewReaderSize(carriageReturns{in}, bufferSize)
 	}
-	return &Text{in, d}, nil
+	return &Text{in, d, marked}, nil
+}
+
+// Remedy returns the words to append to an Error, which advise a setting that names the encoding. It returns "" if a byte
+// order mark would override that setting.
+func (t *Text) Remedy(setting string) string {
+	if t.marked {
+		return ""
+	}
+	return ", or set " + setting + " to that of the file, such as " + usualEncodings
 }
 
 // endsLinesWithReturns reports whether the text that raw has at hand has carriage returns, but no line feed.
@@ -95,11 +113,11 @@ func (c carriageReturns) Read(p []byte) (int, error) {
 
 // Doubt says why the text so far does not seem to be in the encoding that was named, in words that follow "the file". It
 // returns "" if there is no such sign. Text in an older encoding is hardly ever valid UTF-8, so such a file has probably
-// been saved anew.
+// been saved anew, or joined from files in two encodings.
 func (t *Text) Doubt() (line int, doubt string) {
 	switch d := t.decoder; {
-	case d.changedLine > 0 && !d.notUTF8 && len(d.unchecked) == 0:
-		return d.changedLine, "seems to be in UTF-8, but was read as " + d.name
+	case d.foundLine > 0 || d.seemsUTF8():
+		return cmp.Or(d.foundLine, d.utf8Line), "seems to be in UTF-8, but was read as " + d.name
 	case d.damagedLine > 0:
 		return d.damagedLine, "has bytes that are not valid in " + d.name
 	}

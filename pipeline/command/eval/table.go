@@ -87,7 +87,7 @@ func (r *run) inputError(line int, err error) error {
 		return errNoRecords
 	}
 	if bad, ok := errors.AsType[*textfile.Error](err); ok {
-		return r.errorAt(bad.Line, "%v, or set --encoding to that of the file, such as %s", bad, textfile.UsualEncodings)
+		return r.errorAt(bad.Line, "%v%s", bad, r.text.Remedy("--encoding"))
 	}
 	return r.errorAt(max(line, 1), "%v", err)
 }
