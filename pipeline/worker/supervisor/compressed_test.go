@@ -60,6 +60,14 @@ type overwriter struct {
 	fetched []kgo.Record // those that are not overwritten yet
 }
 
+func (o *overwriter) install(cfg *kafka.Config) {
+	cfg.Options = append(cfg.Options, kgo.WithHooks(o))
+	cfg.Between = func(client engine.Client) engine.Client {
+		o.Client = client
+		return o
+	}
+}
+
 func (o *overwriter) OnFetchRecordUnbuffered(r *kgo.Record, _ bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -98,13 +106,7 @@ func TestNothingKeepsFetchedBytes(t *testing.T) {
 	for name, withSpans := range map[string]bool{"fixed windows": false, "spans": true} {
 		t.Run(name, func(t *testing.T) {
 			var o overwriter
-			checkKeptBytes(t, kgo.Lz4Compression(), withSpans, func(cfg *kafka.Config) {
-				cfg.Options = append(cfg.Options, kgo.WithHooks(&o))
-				cfg.Between = func(client engine.Client) engine.Client {
-					o.Client = client
-					return &o
-				}
-			})
+			checkKeptBytes(t, kgo.Lz4Compression(), withSpans, o.install)
 			if o.overwritten < 4 {
 				t.Errorf("only %d records were overwritten", o.overwritten)
 			}
