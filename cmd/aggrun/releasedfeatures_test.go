@@ -437,7 +437,7 @@ pipelines:
 	}
 	feature{"arrivals", forTwoDays, begin}.finish(t, map[string]func(*stage){
 		"a retry": func(s *stage) {
-			s.wantCheckpoint("group.p", "a snapshot with arrival times", hasArrivals)
+			s.wantCheckpoint("group.p", "deduplication state of version 3", hasUniqueVersion3)
 			s.removeCommitted("group.p")
 			send(s, aprilAt(11, 6), block)
 			send(s, aprilAt(10, 0), 1)

@@ -49,9 +49,9 @@ func hasWarnedWindows(c checkpoint.Checkpoint) bool {
 	return len(ranges) > 0
 }
 
-// hasArrivals reports whether a checkpoint points to deduplication state of version 3. The label of that version is a
+// hasUniqueVersion3 reports whether a checkpoint points to deduplication state of version 3. The label of that version is a
 // masked form of the label with which the section of unique begins.
-func hasArrivals(c checkpoint.Checkpoint) bool {
+func hasUniqueVersion3(c checkpoint.Checkpoint) bool {
 	const mask = 0x33333333
 	label, _ := binary.Uvarint([]byte(c.Sections[sectionUnique]))
 	return uint64(c.Snapshot().UniqueLabel) == label^mask

@@ -1,4 +1,4 @@
-// Package kafka runs compiled pipelines on a Kafka cluster. It is what "aggrun run" uses, and it gives the same
+// Package kafka runs compiled pipelines on a Kafka cluster. It runs them as "aggrun run" does, with the same
 // guarantees: results, dead letters and consumed offsets are committed in one transaction, so each record counts once
 // and each window is written once.
 //

@@ -128,8 +128,8 @@ func parse(r io.Reader, path string, o Options) (*Reading, error) {
 	if err != nil {
 		return nil, err
 	}
-	if line, doubt := text.Doubt(); doubt != "" {
-		found.Table = found.WithEncodingDoubt(&lookup.Doubt{Line: line, Msg: "The file " + doubt + ". Correct the encoding of the lookup"})
+	if line, doubt := text.Doubt("the encoding of the lookup"); doubt != "" {
+		found.Table = found.WithEncodingDoubt(&lookup.Doubt{Line: line, Msg: "The file " + doubt})
 	}
 	return found, nil
 }

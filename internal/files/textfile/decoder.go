@@ -2,9 +2,7 @@ package textfile
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
-	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
@@ -30,14 +28,7 @@ type decoder struct {
 
 	lines       int // that have been decoded completely
 	damagedLine int // the first with bytes that the encoding lacks, or 0
-
-	// The search for UTF-8 judges each line of a single-byte encoding. In the others, a line is often valid UTF-8 by chance,
-	// so it judges the whole file.
-	byLine    bool
-	utf8Line  int  // the first with a multi-byte character in what is being judged, or 0
-	ruledOut  bool // what is being judged is not valid UTF-8, or is read as UTF-8 anyway
-	foundLine int  // the first complete line that was judged to be UTF-8, or 0
-	unchecked []byte
+	utf8        utf8Search
 }
 
 func newDecoder(name string) *decoder {
@@ -45,9 +36,9 @@ func newDecoder(name string) *decoder {
 	if err != nil {
 		named = encoding.Nop
 	}
-	_, byLine := named.(*charmap.Charmap)
-	byLine = byLine || named == charmap.ISO8859_8I
-	return &decoder{Transformer: unicode.BOMOverride(named.NewDecoder()), name: name, byLine: byLine, ruledOut: named == unicode.UTF8}
+	singleByte, _ := named.(*charmap.Charmap)
+	search := utf8Search{singleByte: singleByte, file: stretch{isRuledOut: named == unicode.UTF8}}
+	return &decoder{Transformer: unicode.BOMOverride(named.NewDecoder()), name: name, utf8: search}
 }
 
 func (d *decoder) Transform(dst, src []byte, atEOF bool) (written, read int, err error) {
@@ -81,33 +72,6 @@ func (d *decoder) watch(text, raw []byte) {
 	if i := bytes.Index(text, damage); i >= 0 && d.damagedLine == 0 {
 		d.damagedLine = d.lines + bytes.Count(text[:i], []byte("\n")) + 1
 	}
-	d.seekUTF8(raw)
+	d.utf8.read(raw, d.lines+1)
 	d.lines += bytes.Count(text, []byte("\n"))
-}
-
-func (d *decoder) seemsUTF8() bool { return d.utf8Line > 0 && !d.ruledOut && len(d.unchecked) == 0 }
-
-// seekUTF8 goes on with the search. A character may be split between two calls, so its first bytes wait in unchecked.
-func (d *decoder) seekUTF8(raw []byte) {
-	rest := append(d.unchecked, raw...)
-	d.unchecked = nil
-	for line := d.lines + 1; utf8.FullRune(rest); {
-		r, size := utf8.DecodeRune(rest)
-		switch {
-		case size > 1:
-			d.utf8Line = cmp.Or(d.utf8Line, line)
-		case r == utf8.RuneError:
-			d.ruledOut = true
-		case d.byLine && (r == '\n' || r == '\r'):
-			if d.seemsUTF8() {
-				d.foundLine = cmp.Or(d.foundLine, d.utf8Line)
-			}
-			d.utf8Line, d.ruledOut = 0, false
-		}
-		if r == '\n' {
-			line++
-		}
-		rest = rest[size:]
-	}
-	d.unchecked = bytes.Clone(rest)
 }

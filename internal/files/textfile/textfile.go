@@ -111,15 +111,18 @@ func (c carriageReturns) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Doubt says why the text so far does not seem to be in the encoding that was named, in words that follow "the file". It
-// returns "" if there is no such sign. Text in an older encoding is hardly ever valid UTF-8, so such a file has probably
-// been saved anew, or joined from files in two encodings.
-func (t *Text) Doubt() (line int, doubt string) {
-	switch d := t.decoder; {
-	case d.foundLine > 0 || d.seemsUTF8():
-		return cmp.Or(d.foundLine, d.utf8Line), "seems to be in UTF-8, but was read as " + d.name
-	case d.damagedLine > 0:
-		return d.damagedLine, "has bytes that are not valid in " + d.name
+// Doubt says why the text so far does not seem to be in the encoding that was named, in words that follow "the file", and
+// what to do about it. setting is where the user has named the encoding. Doubt returns "" if there is no such sign.
+func (t *Text) Doubt(setting string) (line int, doubt string) {
+	d := t.decoder
+	if line := d.utf8.seemsUTF8At(d.utf8.file); line > 0 {
+		return line, "seems to be in UTF-8, but was read as " + d.name + ". Correct " + setting
+	}
+	if line := cmp.Or(d.utf8.foundLine, d.utf8.seemsUTF8At(d.utf8.line)); line > 0 {
+		return line, "seems to have a line in UTF-8 among lines in " + d.name + ". Convert it to one encoding"
+	}
+	if d.damagedLine > 0 {
+		return d.damagedLine, "has bytes that are not valid in " + d.name + ". Correct " + setting
 	}
 	return 0, ""
 }

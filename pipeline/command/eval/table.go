@@ -176,8 +176,8 @@ func (r *run) completeSample(rows [][]byte) {
 
 // noteTable says what the reader of a table has left out, and whether the input seems to be in another encoding.
 func (r *run) noteTable() {
-	if line, doubt := r.text.Doubt(); doubt != "" {
-		r.Note(spec.Error{Msg: fmt.Sprintf("%s:%d: warning: the input %s. Correct --encoding", r.Name, line, doubt)})
+	if line, doubt := r.text.Doubt("--encoding"); doubt != "" {
+		r.Note(spec.Error{Msg: fmt.Sprintf("%s:%d: warning: the input %s", r.Name, line, doubt)})
 	}
 	if r.table == nil {
 		return

@@ -75,7 +75,7 @@ func (r Rules) locateEdits(
 	}
 }
 
-// BackdatedTables returns the dated lookups that may give other values now for the records that a commit has read of
+// backdatedTables returns the dated lookups that may give other values now for the records that a commit has read of
 // the windows that end by committedThrough.
 func (r Rules) backdatedTables(topic string, stored *Checkpoint, committedThrough int64) (backdated []TableMark) {
 	edited := r.editedTables(topic, stored)

@@ -117,7 +117,7 @@ func EditedSince(old, marks []TableMark) (edited []TableMark) {
 	return edited
 }
 
-// EditedTables returns the lookups that may give other values now for the records that a commit has read.
+// editedTables returns the lookups that may give other values now for the records that a commit has read.
 func (r Rules) editedTables(topic string, stored *Checkpoint) []TableMark {
 	if r.Tables == nil {
 		return nil

@@ -15,7 +15,7 @@ type Computation struct {
 	Spread *Spread                // as in Argument
 	Keys   []expression.Read      // what chooses the row of a lookup table
 
-	// Operands is the numbers that a computation reads. It is nil unless one of them is added or subtracted, and there is
+	// Operands has the numbers that it reads. It is nil unless one of them is added or subtracted, and there is
 	// another one.
 	Operands []Operand
 

@@ -6,7 +6,7 @@ import (
 )
 
 // This file writes the arrays of a group state (see arrays.go) to a snapshot, and reads them. They follow each state that
-// stored.go describes, but only if the source selects arrays, which the snapshot's description says (shape.WithArrays).
+// stored.go describes, but only if the source selects arrays, which the snapshot's description says (shape.Shape.HasArrays).
 // The format is released:
 //
 //	arrays   how many follow, which are those that have had an element; each array

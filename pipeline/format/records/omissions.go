@@ -43,8 +43,8 @@ func (s *Serde) omissionFinding(source int, o planner.Omission) finding.Finding 
 		// The settings can be long, so the line in the log has them only once.
 		f = f.With("advice", "To aggregate them, put the settings in the attribute write into the spec.")
 	}
-	if renames := o.Renames; renames != "" {
-		f = f.Do("%s %s", f.Action, renames).With("renames", renames)
+	if o.Renames != "" {
+		f = f.Do("%s %s", f.Action, o.Renames).With("renames", o.Renames)
 	}
 	if o.AddsEach {
 		f = f.Do("%s %s.", f.Action, planner.WhenAll).With("if_samples_of_one_sensor", "write [*]")
