@@ -348,7 +348,11 @@ func (s style) file(e *encoder, within bool) (at [][]int) {
 		}
 		e.add(separate + key)
 		if s.ext == ".yaml" && e.chance(20) {
-			e.add([]string{"&x ", "!!str ", "! ", "&y !!str ", "!!str &y  "}[e.IntN(5)])
+			properties := []string{"&x ", "!!str ", "! ", "&y !!str ", "!!str &y  "}[e.IntN(5)]
+			if properties == "! " && strings.HasPrefix(s.name, "plain") { // Load refuses that as a dropped negation.
+				properties = "&z "
+			}
+			e.add(properties)
 		}
 		text := e.text([]rune(s.hard))
 		e.at = nil
