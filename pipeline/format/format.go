@@ -166,8 +166,8 @@ type Request struct {
 const QuotedPrefix = stream.Outer
 
 // WithoutCount removes stream.CountField from the new fields of a row. It returns nil if no other is left.
-func (news NewFields) WithoutCount() (others NewFields) {
-	for _, path := range news {
+func (n NewFields) WithoutCount() (others NewFields) {
+	for _, path := range n {
 		if path != stream.CountField && path != QuotedPrefix+stream.CountField {
 			others = append(others, path)
 		}

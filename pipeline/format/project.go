@@ -23,15 +23,15 @@ func Project(schema *Schema, name string, columns []stream.Column, listed []stri
 }
 
 // WhyNoNumber returns why a field that a spec lists makes the records of a schema unusable, or "" if it does not.
-func (schema *Schema) WhyNoNumber(name, path string) string {
+func (s *Schema) WhyNoNumber(name, path string) string {
 	column := path
 	array, e := stream.CutElements(path)
 	if e != stream.NoElements {
 		column = array + stream.Every
 	}
-	info, ok, err := schema.Field(column)
+	info, ok, err := s.Field(column)
 	switch {
-	case schema.Aliased(column):
+	case s.Aliased(column):
 	case err != nil && stream.HasEvery(column): // Otherwise it would matter whether an earlier schema has had the array.
 		return fmt.Sprintf("%s: %s", name, strings.Replace(err.Error(), column, path, 1))
 	case err == nil && ok && !info.Forms.Has(stream.Number):

@@ -15,6 +15,8 @@ import (
 )
 
 // Resolve returns the path from the working directory to the file that specFile calls name. It fails only if name can mean two files.
+//
+//nolint:nilerr // A file that cannot be found is reported by whoever opens it.
 func Resolve(specFile, name string) (string, error) {
 	name = filepath.FromSlash(name)
 	if filepath.IsAbs(name) {

@@ -50,10 +50,10 @@ func decodeAndCheck(metadata string, offset int64) (Checkpoint, error) {
 
 // CheckPosition returns an error that names the first invariant which a position or one of its rollups breaks, or nil.
 // The position has to come from Locate, and may have been completed by LookBack.
-func (first *Position) CheckPosition() error {
-	for i, pos := range first.Sizes() {
-		if err := checkPositionOfSize(first, pos); err != nil {
-			return fmt.Errorf("the position of %v in window size %d: %w", first.Partition, i, err)
+func (pos *Position) CheckPosition() error {
+	for i, size := range pos.Sizes() {
+		if err := checkPositionOfSize(pos, size); err != nil {
+			return fmt.Errorf("the position of %v in window size %d: %w", pos.Partition, i, err)
 		}
 	}
 	return nil

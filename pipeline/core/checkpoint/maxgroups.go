@@ -21,9 +21,9 @@ func hashOfMaxGroups(limit int) uint32 {
 	return hashOfAspect(maxGroupsAspect, spec.Pipeline{GroupBy: []string{"any"}, MaxGroups: limit})
 }
 
-// RaisesDefaultGroups reports whether max_groups has its former default in old, and its present one in next.
-func (old Fingerprint) RaisesDefaultGroups(next Fingerprint) bool {
-	return old[maxGroupsAspect] == hashOfMaxGroups(specfields.FormerMaxGroups) &&
+// RaisesDefaultGroups reports whether max_groups has its former default in f, and its present one in next.
+func (f Fingerprint) RaisesDefaultGroups(next Fingerprint) bool {
+	return f[maxGroupsAspect] == hashOfMaxGroups(specfields.FormerMaxGroups) &&
 		next[maxGroupsAspect] == hashOfMaxGroups(specfields.DefaultMaxGroups)
 }
 

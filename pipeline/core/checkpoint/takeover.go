@@ -114,9 +114,9 @@ func (r Rules) mayTakeOver(other Fingerprint) error {
 		ListChanges(NameChanges(r.Sources.Spec, other, r.Fingerprint.Changed(other))))
 }
 
-// MayTakeOver returns the error with which the version next would refuse the commits of the version old, or nil.
-func (old Fingerprint) MayTakeOver(next Fingerprint) error {
-	return Rules{Fingerprint: next}.mayTakeOver(old)
+// MayTakeOver returns the error with which the version next would refuse the commits of the version f, or nil.
+func (f Fingerprint) MayTakeOver(next Fingerprint) error {
+	return Rules{Fingerprint: next}.mayTakeOver(f)
 }
 
 // CheckTakeover checks that this version can continue from the commits of other versions, by locating the partitions

@@ -40,13 +40,13 @@ func (p *Plan) isDatedColumn(name string) bool {
 }
 
 // PriceWarnings returns the warnings about dated tables that distort the results of counters. They follow from the plan.
-func (plan *Plan) PriceWarnings() (warnings []finding.Finding) {
-	for _, source := range plan.Sources {
+func (p *Plan) PriceWarnings() (warnings []finding.Finding) {
+	for _, source := range p.Sources {
 		for _, l := range source.Lookups {
 			if l.Mispricing != "" {
 				f := finding.New(finding.TableShiftsSeries, "%s. %s.", l.Mispricing, PriceAdvice)
 				f.AlwaysNews = true // The results are wrong, however long the spec has been deployed.
-				warnings = append(warnings, f.At(plan.Spec, l.Path+".since"))
+				warnings = append(warnings, f.At(p.Spec, l.Path+".since"))
 			}
 		}
 	}

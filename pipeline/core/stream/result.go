@@ -47,7 +47,7 @@ type Result struct {
 
 // ShardName returns how results name a partition that is a shard of its own, such as "orders/3". It is stored in
 // their headers.
-func (id Partition) ShardName() string { return id.Topic + "/" + strconv.Itoa(int(id.ID)) }
+func (p Partition) ShardName() string { return p.Topic + "/" + strconv.Itoa(int(p.ID)) }
 
 // Closes is the closed-through from which on the result is written. Results are written in this order.
 func (r *Result) Closes() int64 { return r.End + r.After }

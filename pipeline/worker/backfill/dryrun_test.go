@@ -17,7 +17,6 @@ import (
 	"github.com/aggrun/aggrun/pipeline/verify/testkit"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
 	"github.com/aggrun/aggrun/pipeline/worker/backfill"
-	"github.com/aggrun/aggrun/pipeline/worker/member"
 	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 )
 
@@ -117,7 +116,7 @@ func (w dryWorld) wantHours(what string, holds func(*stream.Result) bool, want .
 	w.want(what, got, want)
 }
 
-// drySource prepares a spec as an audit does. The only flag that counts is --complete-from.
+// drySource prepares a spec as an audit does.
 func (w dryWorld) drySource(text string, flags ...func(*kafka.Config)) backfill.DrySource {
 	w.T.Helper()
 	cfg := program.Config(w.World, "")
@@ -125,10 +124,7 @@ func (w dryWorld) drySource(text string, flags ...func(*kafka.Config)) backfill.
 		flag(&cfg)
 	}
 	plan := testkit.Parsed(w.T, text)
-	inspector, err := supervisor.Inspect(w.T.Context(), supervisor.Config{
-		Brokers: cfg.Brokers, Options: cfg.Options, Group: cfg.Group, Log: cfg.Log, Timing: member.Timing(cfg.Timing),
-		CompleteFrom: cfg.CompleteFrom,
-	}, []*planner.Plan{plan})
+	inspector, err := supervisor.Inspect(w.T.Context(), cfg, []*planner.Plan{plan})
 	if err != nil {
 		w.T.Fatal(err)
 	}

@@ -287,7 +287,7 @@ func TestBatchRunFailsAtACorruptBatchFarIntoItsTopic(t *testing.T) {
 		w.PutEvery("a", time.Now().Add(-time.Hour), time.Second, 20)
 		plan := testkit.Parsed(t, "pipelines: {p: {source: {topics: a, format: json}, window: 1m, aggregates: {n: count()}}}")
 		cfg := program.Config(w, "w")
-		cfg.Timing = withDefaults(cfg.Timing)
+		cfg.Timing = supervisor.WithDefaultTiming(cfg.Timing)
 		cfg.Writers = []*planner.Plan{plan}
 		cfg.UntilEnd = true
 		r, err := newRun(cfg, plan)

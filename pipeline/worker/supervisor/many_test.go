@@ -17,6 +17,7 @@ import (
 	"github.com/aggrun/aggrun/pipeline/core/stream"
 	"github.com/aggrun/aggrun/pipeline/verify/program"
 	"github.com/aggrun/aggrun/pipeline/verify/world"
+	"github.com/aggrun/aggrun/pipeline/worker/supervisor"
 	"github.com/aggrun/aggrun/spec"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -75,7 +76,7 @@ func prepared(w *world.World, change func(*spec.Pipeline)) (brokers, registries 
 	w.T.Helper()
 	brokers, registries = &requests{}, &requests{}
 	cfg := program.Config(w, "w")
-	cfg.Timing = withDefaults(cfg.Timing)
+	cfg.Timing = supervisor.WithDefaultTiming(cfg.Timing)
 	cfg.Options = append(cfg.Options, kgo.WithHooks(brokers))
 	cfg.Registries = map[string]string{"source": registries.before(w.T, w.Source), "sink": registries.before(w.T, w.Sink)}
 	plan := w.Plan(change)
@@ -137,7 +138,7 @@ func TestTopicsThatCannotBeUsed(t *testing.T) {
 		w.Describe(name)
 	}
 	cfg := program.Config(w, "w")
-	cfg.Timing = withDefaults(cfg.Timing)
+	cfg.Timing = supervisor.WithDefaultTiming(cfg.Timing)
 	r, err := newRun(cfg, w.Plan(nil))
 	if err != nil {
 		t.Fatal(err)
@@ -174,7 +175,7 @@ func TestTopicsOfOneSink(t *testing.T) {
 	w.DescribeWide("src-b", 3)
 	w.DescribeWide("src-c", 2)
 	cfg := program.Config(w, "w")
-	cfg.Timing = withDefaults(cfg.Timing)
+	cfg.Timing = supervisor.WithDefaultTiming(cfg.Timing)
 	r, err := newRun(cfg, w.Plan(func(p *spec.Pipeline) { p.Sink.Topic = "all" }))
 	if err != nil {
 		t.Fatal(err)

@@ -137,7 +137,7 @@ func TestOutageIsOneProblemThatNamesTheBrokers(t *testing.T) {
 // stalledReader returns a run whose pipeline reads the topic sales, and cannot commit.
 func stalledReader(w *world.World, options ...kgo.Opt) *supervisor.Steps {
 	cfg := program.Config(w, "worker")
-	cfg.Timing = withDefaults(cfg.Timing)
+	cfg.Timing = supervisor.WithDefaultTiming(cfg.Timing)
 	cfg.Options = slices.Concat(cfg.Options, options)
 	r, err := newRun(cfg, w.Plan(nil))
 	if err != nil {

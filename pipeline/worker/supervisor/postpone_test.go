@@ -26,7 +26,7 @@ func TestManySinksArePostponed(t *testing.T) {
 			t.Helper()
 			w := world.New(t, 22, map[string]int32{"src-a": 1, "src-b": 1, "src-c": 1})
 			cfg := program.Config(w, "w")
-			cfg.Timing, cfg.UntilEnd = withDefaults(cfg.Timing), untilEnd
+			cfg.Timing, cfg.UntilEnd = supervisor.WithDefaultTiming(cfg.Timing), untilEnd
 			plan := w.Plan(func(p *spec.Pipeline) {
 				p.Sink.Topic, p.Sink.Partitions, p.Start = "out-{topic}", supervisor.MostCreated/2, spec.Start{Kind: start}
 				p.Rollups = rollups
@@ -59,7 +59,7 @@ func (o *observatory) postponingRun() *supervisor.Steps {
 	plan := observatoryPlan(o.T, "sum")
 	plan.Spec.Sink.Partitions = supervisor.MostCreated / 4
 	cfg := program.Config(o.World, "w")
-	cfg.Timing = withDefaults(cfg.Timing)
+	cfg.Timing = supervisor.WithDefaultTiming(cfg.Timing)
 	cfg.Writers = []*planner.Plan{plan}
 	r, err := newRun(cfg, plan)
 	must(o.World, err)
