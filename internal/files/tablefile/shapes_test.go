@@ -137,6 +137,7 @@ func TestEncodings(t *testing.T) {
 	f("windows-1252", "id\nKöln\nZ\xfcrich\n", "KÃ¶ln", "{2  The file seems to have a line in UTF-8")
 	f("windows-1252", "id\nZ\xfcrich\n"+strings.Repeat("\xfc\n", 5000)+"Köln", "Zürich", "{5003  The file seems to have a line in UTF-8")
 	f("windows-1252", "id\rKöln\rZ\xfcrich\r", "KÃ¶ln", "seems to have a line in UTF-8")
+	f("windows-1252", "id\nPlzeň\nZ\xfcrich\n", "PlzeÅˆ", "seems to have a line in UTF-8")
 	f("windows-1250", "id\nSP\xd3\xa3KA\n\xa3\xf3d\x9f\n", "SPÓŁKA", "") // The second line is valid UTF-8 by chance.
 	f("windows-1250", "id\nP\xd3\xa3 \xa3\xf3d\x9f\n", "PÓŁ Łódź", "")   // Only a part of the line is valid UTF-8.
 	f("gbk", "id\n\xc4\xbe\n\xb1\xb1\n", "木", "")                        // So is the whole second line, as often in this encoding.

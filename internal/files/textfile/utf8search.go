@@ -11,7 +11,8 @@ import (
 // This file notices UTF-8 in a file for which another encoding was named.
 //
 // A whole file is hardly ever valid UTF-8 by chance, but a line can be: in windows-1250, the letters ÓŁ of SPÓŁKA are the
-// UTF-8 of a Cyrillic one. So a single line counts only if it spells a character that a single-byte encoding has too.
+// UTF-8 of a Cyrillic one. So a single line counts only in a single-byte encoding, and only if it spells a character
+// of that encoding or of a European language in Latin script.
 
 // utf8Search reads the bytes of one file.
 type utf8Search struct {
@@ -44,7 +45,7 @@ func (s *utf8Search) read(raw []byte, line int) {
 		switch {
 		case size > 1:
 			s.file.firstSign = cmp.Or(s.file.firstSign, line)
-			if s.canEncode(r) {
+			if s.isLikely(r) {
 				s.line.firstSign = line
 			}
 		case r == utf8.RuneError:
@@ -62,10 +63,11 @@ func (s *utf8Search) read(raw []byte, line int) {
 	s.unchecked = bytes.Clone(rest)
 }
 
-func (s *utf8Search) canEncode(r rune) bool {
+func (s *utf8Search) isLikely(r rune) bool {
+	const endOfLatinExtendedA = 0x17f
 	if s.singleByte == nil {
 		return false
 	}
 	_, ok := s.singleByte.EncodeRune(r)
-	return ok
+	return ok || r <= endOfLatinExtendedA
 }
