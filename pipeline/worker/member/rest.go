@@ -19,9 +19,9 @@ import (
 
 const (
 	restLength = time.Second
-	// lastingFailures is after how many fetches in a row the error is reported.
+	// lastingFailures is the number of consecutive failed fetches at which the error is reported.
 	lastingFailures = 10
-	// recoveredAfter is how long after a failure the next one begins a new row. kgo does not report a fetch without records.
+	// recoveredAfter is the pause after which failures no longer count as consecutive. kgo does not report an empty fetch.
 	recoveredAfter = time.Minute
 )
 
