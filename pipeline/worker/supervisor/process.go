@@ -54,8 +54,12 @@ func Run(ctx context.Context, cfg Config, plans []*planner.Plan) ([]Report, erro
 	defer ticking.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if cfg.MemoryLimit != nil && cfg.MemoryLimit() > 0 {
-		cfg.watchdog = memory.NewWatchdog(cfg.MemoryLimit())
+	var limit int64
+	if cfg.MemoryLimit != nil {
+		limit = cfg.MemoryLimit()
+	}
+	if limit > 0 {
+		cfg.watchdog = memory.NewWatchdog(limit)
 		ticking.Go(func() { cfg.watchdog.Run(ctx, cfg.MemoryLimit) })
 	}
 	ticking.Go(func() { cfg.Monitor.Tick(ctx, cfg.Log) })
